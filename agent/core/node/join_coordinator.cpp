@@ -61,6 +61,7 @@ void JoinCoordinator::tick(TimePoint now, Effects& effects) {
 // Recent failures are left to the reconnect list. A seed stands for any member at its address.
 Search::Targets JoinCoordinator::absent_hosts(TimePoint now) const {
     Search::Targets targets;
+    // A node that has left must not find its way back.
     if (!cluster_.check_join())
         return targets;
     for (const Endpoint& seed : joins_.seeds())
@@ -102,9 +103,12 @@ void JoinCoordinator::restore(TimePoint now, const Snapshot& snapshot, Effects& 
             remembers_peers_ = remembers_peers_ || member.name != config_.swim.name;
         else
             guard_.note_reaped(member.name, member.endpoint);
+    // An operator who stops a host and replaces all its seeds is moving it. If it then looked for
+    // its former members, it would merge the two clusters.
     const bool rejoins = should_rejoin(snapshot, has_seeds_ && !guard_.has_new_seeds(),
                                        config_.cluster.rejoin_after_leave);
-    if (rejoins || has_seeds_) {  // new seeds may well lead to the same cluster
+    // New seeds may well lead to the same cluster, so the members stay listed until end_leave().
+    if (rejoins || has_seeds_) {
         cluster_.restore_members(now, restored.members);
         for (const auto& feature : features_.all())
             feature->restore(now, restored.members);
@@ -143,8 +147,10 @@ void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMemb
 }
 
 // The first peers after a leave decide which former members belong: those that they list too.
+// Looking for the others would merge the former cluster into the new one.
 void JoinCoordinator::end_leave(TimePoint now, const RemoteMembers& peers,
                                 cluster::Output& cluster_out) {
+    // A table without live members, such as the check of a seed, does not identify a cluster.
     if (left_behind_.empty() || peers.live.empty())
         return;
     bool has_moved = !peers.lists_self;
@@ -158,6 +164,7 @@ void JoinCoordinator::end_leave(TimePoint now, const RemoteMembers& peers,
             cluster_.seek_restored(now, member);
         }
     }
+    // Members that stayed known after a move would let the former cluster pass the guard.
     if (has_moved)
         guard_.note_move();
 }
@@ -172,7 +179,8 @@ void JoinCoordinator::join(TimePoint now, RequestId request, std::span<const End
 
 void JoinCoordinator::join_seeds(TimePoint now, std::span<const Endpoint> seeds, bool unresolved,
                                  Effects& effects) {
-    // The seeds were only spelled in another way.
+    // Seeds that looked new may resolve to an address that this node has reached before. They were
+    // then only spelled in another way, and the node returns to its former members after all.
     if (!left_behind_.empty() &&
         std::any_of(seeds.begin(), seeds.end(),
                     [this](const Endpoint& seed) { return guard_.has_reached(seed); })) {
@@ -194,6 +202,8 @@ void JoinCoordinator::join_waiting_seeds(TimePoint now, Effects& effects) {
 
 void JoinCoordinator::check_seed(TimePoint now, swim::StreamId id, const RemoteMembers& members,
                                  Effects& effects) {
+    // A lone node follows any seed. A restarted node only seems alone until its rejoin has ended,
+    // and would otherwise join strangers who now have the address of its seed.
     const bool is_alone = swim_.table().live() <= 1 && (has_waited_ || !rejoin_.is_running());
     const JoinGuard::Verdict verdict = guard_.check_seed(members, is_alone, joins_.seeds());
     if (verdict == JoinGuard::Verdict::Decline) {
@@ -212,6 +222,8 @@ bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const End
     const bool ends_leave = state != nullptr && !left_behind_.empty();
     if (ends_leave)
         end_leave(now, {*state, config_.swim.name}, cluster_out);
+    // The response to a check must not reach the SWIM layer, which would merge the members before
+    // the guard has judged them.
     if (joins_.is_checking(id)) {
         if (const auto* error = std::get_if<swim::RemoteError>(&message)) {
             return stream_failed(now, id, Error{"remote error: " + std::string(error->text)},
@@ -224,17 +236,22 @@ bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const End
         check_seed(now, id, {*state, config_.swim.name}, effects);
         return true;
     }
+    // A refusal gets its own error code, so that the search does not keep joining that seed.
     if (const auto* error = std::get_if<swim::RemoteError>(&message);
         !id.inbound && error != nullptr && error->text.find(refusal_marker) != BytesView::npos) {
         const Error refused{"remote error: " + std::string(error->text), ErrorCode::JoinRefused};
         swim_.stream_failed(now, id, refused, effects.wire);
         return true;
     }
+    // An ack to the fallback ping over TCP would keep this node alive in the cluster that it has
+    // moved away from. Close the stream without one.
     if (const auto* ping = std::get_if<swim::Ping>(&message);
         id.inbound && ping != nullptr && guard_.is_former_member(now, ping->source.node)) {
         effects.wire.replies.push_back({id, {}});
         return true;
     }
+    // The remaining guards judge only the push/pulls that others start. The one that ends a leave
+    // decides which cluster this is, so there is none yet to protect.
     if (state == nullptr || !id.inbound || ends_leave)
         return false;
     // The former cluster of a rebuilt host pings it often, and could otherwise overtake its seeds.
@@ -246,6 +263,7 @@ bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const End
                          effects.wire);
         return true;
     }
+    // The former cluster of a host that has moved keeps reconnecting, which would merge the two.
     if (guard_.admits(now, *state, joins_.seeds()))
         return false;
     const std::string refusal = config_.swim.name + " now " + refusal_marker +
@@ -268,6 +286,7 @@ void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::U
     for (const swim::UserState& state : states) {
         const bool is_our_join = state.join && state.our_join;
         const bool skip_old_events = is_our_join && joins_.skips_old_events(state.id);
+        // A new node that a peer finds first would otherwise run its hooks for old user events.
         if (!has_met_peer_ && !is_our_join)
             cluster_.skip_past_events(state.payload);
         cluster_.merge_user_state(now, state.payload, skip_old_events, cluster_out);
@@ -286,6 +305,8 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullRes
     const bool handled =
         joins_.on_push_pull_result(now, result, cluster_out, effects) || !result.name.empty();
     rejoin_.on_push_pull_result(result);
+    // Only the first success announces the new run. It also releases the seeds, of which Joins now
+    // skips those that are live members.
     if (!had_rejoined && rejoin_.has_succeeded()) {
         cluster_.joined(now, /*announce=*/true, cluster_out);
         joins_.note_rejoined();
@@ -310,6 +331,9 @@ StartPhase JoinCoordinator::phase() const {
     const bool awaits_seed = is_invited_ || state_follows_ || (has_seeds_ && !joins_.has_ended());
     if (!awaits_seed && !remembers_peers_)
         return StartPhase::NewCluster;
+    // A node that has been in a cluster stops waiting, or the first host to boot after a power cut
+    // would never become ready. A new node keeps waiting, because its empty view would pass for the
+    // cluster's.
     if (has_waited_ && (has_met_peer_ || rejoin_skipped_))
         return StartPhase::AloneAfterRestart;
     return awaits_seed ? StartPhase::Searching : StartPhase::Returning;
@@ -337,6 +361,7 @@ void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping
         return std::any_of(absent.begin(), absent.end(),
                            [&](const auto& each) { return each.name == ping.name; });
     };
+    // The ack may arrive after the member has returned or been pruned. It then needs no push/pull.
     if (cluster_.ping_acked(ping.name) || is_sought())
         swim_.reconnect(now, ping.name, ping.peer, /*join=*/false, effects.wire);
 }
@@ -345,6 +370,8 @@ void JoinCoordinator::on_member_event(TimePoint now, const MemberEvent& event) {
     using Kind = MemberEvent::Kind;
     if (event.name == config_.swim.name)
         return;
+    // The guard remembers reaped members, so that they are no strangers after a long partition.
+    // That must not include the members of a cluster that this node has moved away from.
     if (event.kind == Kind::Reap && forgotten_.erase(event.name) == 0)
         guard_.note_reaped(event.name, event.endpoint);
     else if (event.kind == Kind::Leave || event.kind == Kind::Failed)
