@@ -14,7 +14,8 @@ constexpr std::size_t max_relays = 1024;
 
 // Returns how long to wait for an ack before sending a nack. A healthy requester contacts us
 // probe_timeout after its own ping and gives up at probe_interval, so a nack after a full
-// probe_timeout would be too late (section 8.6). Assumes that the requester has our configuration.
+// probe_timeout would be too late (docs/protocol/memberlist.md section 8.6). Assumes that the
+// requester has our configuration.
 Duration nack_delay(const Config& config) {
     const Duration rest = config.probe_interval - config.probe_timeout;
     return (rest > Duration::zero() ? std::min(config.probe_timeout, rest) : config.probe_timeout) *

@@ -1,3 +1,5 @@
+// Section numbers refer to docs/protocol/memberlist.md. Schedule S23 is in
+// docs/internals/detection.md.
 #include "swim/prober.h"
 
 #include <algorithm>

@@ -105,8 +105,8 @@ void PacketReader::decode(BytesView packet) {
     errors_.clear();
     buffers_->clear();
 
-    // A CRC wrapper is valid only in the outermost position (section 1.3). Anywhere deeper, type 12
-    // is an unknown type.
+    // A CRC wrapper is valid only in the outermost position (docs/protocol/memberlist.md section
+    // 1.3). Anywhere deeper, type 12 is an unknown type.
     if (packet.size() >= crc_header_size &&
         octet(packet[0]) == static_cast<std::uint8_t>(MessageType::Crc)) {
         const std::uint32_t expected_crc = read_big_endian(packet.substr(1, 4));

@@ -1,4 +1,5 @@
 // Updates spread promptly, within the retransmit limit and despite faults.
+// Schedules S1 and S7 are in docs/internals/detection.md.
 #include <map>
 
 #include "swim/formulas.h"

@@ -1,4 +1,5 @@
 // Joins in every direction, seeds, and clusters that must not merge.
+// Schedule S4 is in docs/internals/detection.md.
 #include "swim/wire/codec.h"
 #include "tests/sim/sim.h"
 

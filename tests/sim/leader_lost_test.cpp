@@ -1,4 +1,5 @@
 // Leadership when voters change address, and when a host loses contact with all voters.
+// Schedule F20 is in docs/internals/election.md.
 #include "tests/sim/voters.h"
 
 namespace muster::sim {

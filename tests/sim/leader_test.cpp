@@ -1,4 +1,5 @@
 // Leader election on whole nodes, over SWIM user messages and with the member list as hints.
+// Schedule F20 is in docs/internals/election.md.
 #include "tests/sim/voters.h"
 
 namespace muster::sim {

@@ -1,4 +1,5 @@
-// Restarts under the same name, at the same or a new address (memberlist.md section 7.7).
+// Restarts under the same name, at the same or a new address
+// (docs/protocol/memberlist.md section 7.7).
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

@@ -172,7 +172,7 @@ TEST_CASE("Ring: equal fingerprints give equal owners under churn") {
     Sim sim{seed, options};
     OwnerChecker answers(sim);
     sim.start(8);
-    // One host has a different configuration (rule E1).
+    // One host has a different configuration.
     sim.config(7).rings.front().placement.vnodes = 15;
     Random chance(seed);
     for (int step = 0; step < 40; ++step) {

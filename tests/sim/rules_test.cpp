@@ -40,7 +40,7 @@ TEST_CASE("Gossip: no packet exceeds the size limit, however many updates are qu
     for (HostId host = 0; host < 40; ++host)
         sim.set_tags(host, {{"turn", Bytes(host % 7, 'x')}});
     sim.run_for(10s);
-    // The checksum wrapper does not count (memberlist.md section 9.2).
+    // The checksum wrapper does not count (docs/protocol/memberlist.md section 9.2).
     constexpr std::size_t checksum = 5;
     CHECK(largest <= sim.config(0).swim.packet_budget + checksum);
     // Some packets were full, so the check was meaningful.

@@ -1,5 +1,5 @@
 // Members that restart from a snapshot rejoin by themselves, and are accepted at a new address
-// (swim/address_change.h; memberlist.md sections 7.2 and 7.7).
+// (swim/address_change.h; docs/protocol/memberlist.md sections 7.2 and 7.7).
 
 #include "tests/sim/sim.h"
 

@@ -57,7 +57,7 @@ public:
         REQUIRE(sim_->run_until([&] { return sim_->leader_reply(request) != nullptr; }, bound));
         return *sim_->leader_reply(request);
     }
-    // Checks that each term has at most one leader (I1).
+    // Checks that each term has at most one leader (docs/internals/election.md, I1).
     void check() const {
         for (const auto& [term, names] : leaders_) {
             INFO("term " << term);

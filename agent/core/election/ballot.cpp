@@ -97,7 +97,8 @@ void Ballot::release(TimePoint now, VoterId from, Term term) {
         end_promise(now, term);
 }
 
-// Also prevents delayed Appends of that term from renewing the promise (F14).
+// Also prevents delayed Appends of that term from renewing the promise
+// (docs/internals/election.md, F14).
 void Ballot::end_promise(TimePoint now, Term term) {
     released_term_ = std::max(released_term_, term);
     if (promise_.term == term)

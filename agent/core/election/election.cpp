@@ -1,3 +1,4 @@
+// The numbered schedules (F) and invariants (I) are in docs/internals/election.md.
 #include "agent/core/election/election.h"
 
 #include <algorithm>

@@ -53,7 +53,7 @@ public:
     const MemberHint* find(BytesView name) const;
     const std::map<Bytes, MemberHint, std::less<>>& members() const { return members_; }
     // Returns true if any member is a candidate, even a failed one. View mode must then not be used
-    // (F20).
+    // (docs/internals/election.md, F20).
     bool any_candidates() const;
     bool is_last_candidate(BytesView name) const;
     // Returns the leader in view mode, or null: the member with the highest priority, then the

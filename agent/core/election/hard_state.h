@@ -5,8 +5,8 @@
 // checksum over all of that. A state counts as stored once it has been written to both slots, one
 // after the other. At startup, the intact slot with the higher counter wins, and the slots are made
 // equal before the state is used. One torn or corrupted slot therefore loses nothing that was
-// acknowledged (F22). If both slots are damaged, or belong to another node name, the node becomes a
-// new voter with a new id, which never made the lost promises (F1).
+// acknowledged (docs/internals/election.md, F22). If both slots are damaged, or belong to another
+// node name, the node becomes a new voter with a new id, which never made the lost promises (F1).
 // The record's annex is in a second file, which has two slots too. A new annex is written before
 // the state, over one slot, and after the state, over the other. The stored state therefore has its
 // annex at every moment, and has it twice once the write is complete.

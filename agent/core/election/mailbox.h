@@ -1,5 +1,6 @@
 // Mailbox encodes and addresses the election's outgoing messages. It also keeps the messages that
-// must not be sent until the hard state is on disk (I7). Election decides which those are.
+// must not be sent until the hard state is on disk (docs/internals/election.md, I7). Election
+// decides which those are.
 #pragma once
 
 #include <cstddef>

@@ -21,7 +21,8 @@ namespace muster::election {
 
 inline constexpr char message_type = '\x4D';
 inline constexpr std::uint8_t message_version = 1;
-// The version of a message that concerns an annex. Agents that cannot store one drop it (F27).
+// The version of a message that concerns an annex. Agents that cannot store one drop it
+// (docs/internals/election.md, F27).
 inline constexpr std::uint8_t annex_message_version = 2;
 inline constexpr std::size_t annex_page_size = 1024;
 // Fits an Append with the largest record.

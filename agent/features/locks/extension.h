@@ -1,6 +1,8 @@
 // Extension is what the locks store in the voters' record: covers, kept holds and jobs. The
 // election passes it on without reading it, and so do voters that run a version without locks.
 // The kept holds and jobs may be in the record's annex instead (docs/internals/annex.md).
+//
+// The numbered rules are in docs/internals/locks.md.
 #pragma once
 
 #include <array>

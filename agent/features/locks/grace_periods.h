@@ -1,5 +1,5 @@
 // GracePeriods is the time for which a new leader grants nothing in each bucket, because leases of
-// its predecessors may still be valid there (rule 10).
+// its predecessors may still be valid there (docs/internals/locks.md, rule 10).
 #pragma once
 
 #include <array>

@@ -9,7 +9,8 @@ constexpr std::size_t max_mirrored = 8 * max_entries;
 
 }  // namespace
 
-// An older snapshot, or one for an earlier run, may lack a change that was acknowledged (M1).
+// An older snapshot, or one for an earlier run, may lack a change that was acknowledged
+// (docs/internals/locks.md, M1).
 bool Mirror::on_page(TimePoint now, MirrorPage page) {
     if (page.nonce != nonce_ || !is_after(page, epoch_, number_))
         return page.index + 1 == page.total;

@@ -1,6 +1,6 @@
 // Mirror is a voter's copy of the leader's table: a complete snapshot, plus the later changes
-// without a gap (rules 15 and 16). It is kept only in memory. Its entries never expire, because
-// renewals are not mirrored.
+// without a gap (docs/internals/locks.md, rules 15 and 16). It is kept only in memory. Its entries
+// never expire, because renewals are not mirrored.
 //
 // Pure. The caller passes on only messages of the voter's own cluster.
 #pragma once

@@ -1,3 +1,4 @@
+// Schedules M3 and M4 are in docs/internals/locks.md.
 #include "agent/features/locks/mirror_feed.h"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // MirrorFeed keeps the other voters' mirrors of the leader's table current, and maintains the mark
-// in the record (rules 15, 17 and 18).
+// in the record (docs/internals/locks.md, rules 15, 17 and 18).
 //
 // An epoch begins when locks are in use and a majority answers the probes. Its voters never change.
 // It ends when no version of the record has its mark. Pure.

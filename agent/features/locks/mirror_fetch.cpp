@@ -1,3 +1,4 @@
+// Schedules M5 to M7 are in docs/internals/locks.md.
 #include "agent/features/locks/mirror_fetch.h"
 
 #include <algorithm>

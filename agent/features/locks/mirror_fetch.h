@@ -1,5 +1,6 @@
-// MirrorFetch gets a new leader its predecessor's table from the voters' mirrors (rule 19). Any
-// page reports how far a mirror has got, so only the highest mirror needs to arrive whole. Pure.
+// MirrorFetch gets a new leader its predecessor's table from the voters' mirrors
+// (docs/internals/locks.md, rule 19). Any page reports how far a mirror has got, so only the
+// highest mirror needs to arrive whole. Pure.
 #pragma once
 
 #include <optional>

@@ -3,7 +3,7 @@
 //
 // A lost release leaves a lock unused for a TTL, and its client may have exited. The relay
 // therefore repeats its recent releases until they are answered, and again for each new leader
-// (rule 23).
+// (docs/internals/locks.md, rule 23).
 //
 // INVARIANT: every request gets exactly one reply. Pure.
 #pragma once

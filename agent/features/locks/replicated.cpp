@@ -10,7 +10,7 @@ namespace muster::locks {
 
 namespace {
 
-// Returns the limit that `next` exceeds, or None (rule 13).
+// Returns the limit that `next` exceeds, or None (docs/internals/locks.md, rule 13).
 Reason exceeded_limit(const Extension& next, const election::Record& record) {
     if (next.kept.size() > max_kept)
         return Reason::TooManyKept;

@@ -3,7 +3,8 @@
 // version, so all that arrive during one commit share the next.
 //
 // The next leader may start from any of the three. The leader therefore relies only on what is in
-// all of them, and treats a slot as taken if any of them says so (rule 8, L2, L3, L12).
+// all of them, and treats a slot as taken if any of them says so (docs/internals/locks.md, rule 8,
+// L2, L3, L12).
 #pragma once
 
 #include <array>

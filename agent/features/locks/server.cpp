@@ -1,3 +1,4 @@
+// The numbered rules and schedules (L and M) are in docs/internals/locks.md.
 #include "agent/features/locks/server.h"
 
 #include <algorithm>

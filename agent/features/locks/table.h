@@ -1,7 +1,8 @@
 // Table stores the leader's holders and waiters. It is kept only in memory. Server applies the
 // rules that decide who gets into it.
 //
-// Each change gets a number, so that the voters can mirror the table (rule 15).
+// Each change gets a number, so that the voters can mirror the table
+// (docs/internals/locks.md, rule 15).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// TableTransfer carries a leader's last table to its successor (rule 14).
+// TableTransfer carries a leader's last table to its successor (docs/internals/locks.md, rule 14).
 //
 // The successor is not always known, so the old leader sends its table to all voters, and each
 // keeps the newest one. A new leader that lacks pages asks the voters for them during its first

@@ -1,4 +1,5 @@
 // When the members of a small cluster declare a failure, and how the others learn of it.
+// Schedules S22 and S27 are in docs/internals/detection.md.
 #include "swim/wire/codec.h"
 #include "tests/sim/availability/removals.h"
 #include "tests/sim/availability/small_cluster.h"

@@ -1,4 +1,4 @@
-// Bootstrap under random faults creates exactly one cluster (I8).
+// Bootstrap under random faults creates exactly one cluster (docs/internals/election.md, I8).
 #include <catch2/catch.hpp>
 
 #include "tests/sim/election/storm.h"

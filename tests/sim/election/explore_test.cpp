@@ -5,6 +5,8 @@
 //
 // A clock step is half a lease: L = 2, P = 3, and a restart waits 3. MUSTER_EXPLORE_DEPTH=N sets
 // the depth.
+//
+// The numbered invariants are in docs/internals/election.md.
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include <deque>

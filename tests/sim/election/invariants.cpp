@@ -1,3 +1,4 @@
+// The numbered invariants are in docs/internals/election.md.
 #include "tests/sim/election/invariants.h"
 
 #include <algorithm>

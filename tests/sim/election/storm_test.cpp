@@ -1,4 +1,5 @@
 // Election storms: safety under random faults, and liveness afterwards.
+// The numbered invariants are in docs/internals/election.md.
 #include <catch2/catch.hpp>
 
 #include "tests/sim/election/storm.h"

@@ -1,4 +1,5 @@
-// Voters whose disks are reverted, wiped or restored from a backup (F28 to F30).
+// Voters whose disks are reverted, wiped or restored from a backup
+// (docs/internals/election.md, F28 to F30).
 #include "tests/sim/locks/cluster.h"
 #include "tests/sim/locks/disk_losses.h"
 

@@ -1,4 +1,4 @@
-// The agent repeats recent releases (rule 23).
+// The agent repeats recent releases (docs/internals/locks.md, rule 23).
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {

@@ -1,3 +1,4 @@
+// Schedule F21 is in docs/internals/election.md.
 #include "agent/frontends/api/client/lease.h"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,5 @@
 // Storing and copying the annex (docs/internals/annex.md).
+// Schedules F26 and F27 are in docs/internals/election.md.
 #include "tests/unit/election/test_cluster.h"
 
 namespace muster::election::test {

@@ -1,4 +1,4 @@
-// Failed writes, and disks that go back in time (F28 to F30).
+// Failed writes, and disks that go back in time (docs/internals/election.md, F28 to F30).
 #include "tests/unit/election/test_cluster.h"
 
 namespace muster::election::test {

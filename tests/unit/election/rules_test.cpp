@@ -1,4 +1,5 @@
 // Rules outside the numbered schedules: voter changes, resignation, disks, two clusters and status.
+// Invariant I7 is in docs/internals/election.md.
 #include "tests/unit/election/test_cluster.h"
 
 using namespace muster;

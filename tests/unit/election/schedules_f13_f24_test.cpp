@@ -1,5 +1,6 @@
 // The schedules F13 to F24, each of which breaks a simpler rule. They cover resignation, voter
 // changes, leader lookup, disks and recovery. The last tests cover replayed and forged messages.
+// The schedules are described in docs/internals/election.md.
 #include "agent/core/election/once.h"
 #include "swim/base/hash.h"
 #include "tests/unit/election/test_cluster.h"

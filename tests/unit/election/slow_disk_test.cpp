@@ -1,4 +1,5 @@
 // What a voter may answer while its disk is busy.
+// Schedule F25 is in docs/internals/election.md.
 #include "tests/unit/election/test_cluster.h"
 
 namespace muster::election::test {

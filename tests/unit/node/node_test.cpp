@@ -1,5 +1,6 @@
 // Tests a single Node: complete requests, and the glue between SWIM and the Serf layer. Tests with
 // several nodes are in tests/sim.
+// Schedules S4 and S7 are in docs/internals/detection.md.
 #include "agent/core/node/node.h"
 
 #include <catch2/catch.hpp>

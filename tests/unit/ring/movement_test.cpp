@@ -97,7 +97,7 @@ TEST_CASE("Ring: a member's share is proportional to its weight") {
     CHECK(share < circle_size / 29 * 11);
 }
 
-// E1: one host is configured with V = 160.
+// One host is configured with V = 160.
 TEST_CASE("Ring: settings change the fingerprint only if they affect ownership") {
     const std::vector<Member> members = plain_members(10);
     const SharedRing ours = ring_of({Algorithm::Vnodes, 448}, members);

@@ -235,7 +235,7 @@ TEST_CASE("Tracker: includes only members that match the filter") {
     CHECK(ring.used().empty());
 }
 
-// E2, E3: a long-running agent and a new one must converge once they see the same updates.
+// A long-running agent and a new one must converge once they see the same updates.
 TEST_CASE("Tracker: agents with different histories converge within five settle periods") {
     const auto seed = GENERATE(range(1U, 41U));
     CAPTURE(seed);

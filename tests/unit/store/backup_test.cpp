@@ -1,3 +1,4 @@
+// Schedule F28 is in docs/internals/election.md.
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>

@@ -1,4 +1,5 @@
 // Tests that election.state keeps every acknowledged write through crashes and disk faults.
+// Schedule F22 is in docs/internals/election.md.
 #include "agent/storage/store/election_file.h"
 
 #include <fcntl.h>

@@ -121,7 +121,8 @@ TEST_CASE("Seal: packet_overhead covers the label and encryption") {
     CHECK(Seal("prod").packet_overhead() == 6);
     CHECK(seal_with("a").packet_overhead() == 29);
     CHECK(seal_with("ab", "prod").packet_overhead() == 35);
-    // The overhead is reserved even before outgoing encryption is enabled (section 1.7).
+    // The overhead is reserved even before outgoing encryption is enabled
+    // (docs/protocol/memberlist.md section 1.7).
     CHECK(seal_with("a", "", {.outgoing = false}).packet_overhead() == 29);
 }
 

@@ -1,5 +1,6 @@
 // Tests the rules of sweeps and of the slowdown that need an exact order of acks. tests/sim has the
 // scenarios with whole clusters.
+// Schedule S25 is in docs/internals/detection.md.
 #include "swim/sweep.h"
 
 #include "swim/slowdown.h"

@@ -1,5 +1,6 @@
 // Decodes every golden vector and compares it with its expected contents. Canonical vectors must
 // also re-encode to the same bytes (tests/vectors/README.md).
+// Section numbers refer to docs/protocol/memberlist.md.
 #include "tests/unit/swim/vectors.h"
 
 #include <algorithm>

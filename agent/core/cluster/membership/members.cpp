@@ -306,7 +306,8 @@ void Members::set_status(TimePoint now, Entry& entry, Status status) {
     }
 }
 
-// A member that goes from Failed to Left keeps its departure time (section 10.7).
+// A member that goes from Failed to Left keeps its departure time
+// (docs/protocol/serf.md section 10.7).
 void Members::depart(TimePoint now, Entry& entry, Status status) {
     auto& [name, member] = entry;
     if (member.departed == never)

@@ -1,3 +1,4 @@
+// The numbered rules are in docs/internals/locks.md.
 #include "agent/features/locks/driver/lock_driver.h"
 
 #include <algorithm>
