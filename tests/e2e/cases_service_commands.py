@@ -46,7 +46,7 @@ def wait_for_output(process, text):
 
 
 @case(needs="muster")
-def v5_a_restarted_agent_never_empties_the_proxy_configuration(run):
+def a_restarted_agent_never_empties_the_proxy_configuration(run):
     cluster = run.cluster()
     backend = cluster.add("muster", tags={"svc.web": "8080/up"}).start()
     proxy = cluster.add("muster").start(backend)
@@ -87,7 +87,7 @@ def v5_a_restarted_agent_never_empties_the_proxy_configuration(run):
 
 
 @case(needs="muster")
-def v5_an_agent_that_leaves_with_the_only_instance_keeps_the_proxy_configuration(run):
+def an_agent_that_leaves_with_the_only_instance_keeps_the_proxy_configuration(run):
     agent, _ = run.cluster().form("muster", "muster")
     agent.cli("tags", "set", "svc.web=8080/up")
     file = pathlib.Path(run.directory, "web.conf")

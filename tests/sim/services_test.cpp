@@ -30,7 +30,7 @@ void announce_web(Sim& sim, HostId host, bool up) {
         65s));
 }
 
-TEST_CASE("Services: down fits although the tags were filled while the instance was up (V1)") {
+TEST_CASE("Services: down fits although the tags were filled while the instance was up") {
     Sim sim{1, offering_web()};
     sim.start(2);
     announce_web(sim, 1, true);
@@ -60,7 +60,7 @@ TEST_CASE("Services: an announcement reaches a small cluster without relying on 
         CHECK(web_seen_by(sim, observer, 1) == "80/up");
 }
 
-TEST_CASE("Services: the node starts with the state that its owner passes (V2)") {
+TEST_CASE("Services: the node starts with the state that its owner passes") {
     Options options = offering_web();
     const bool was_set_by_hand = GENERATE(false, true);
     if (was_set_by_hand)
@@ -105,7 +105,7 @@ TEST_CASE("Services: restarts of voters and other members cause no update or rin
     CHECK(voters.leader());
 }
 
-TEST_CASE("Services: an observer that misses a down still sees changed tags (V3)") {
+TEST_CASE("Services: an observer that misses a down still sees changed tags") {
     const bool vanishes = GENERATE(false, true);
     Sim sim{1, lan()};
     sim.start(2);
@@ -135,7 +135,7 @@ TEST_CASE("Services: an observer that misses a down still sees changed tags (V3)
     }
 }
 
-TEST_CASE("Services: a flapping check does not keep a returned member held out (V4)") {
+TEST_CASE("Services: a flapping check does not keep a returned member held out") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, offering_web()};
     sim.start(4);
@@ -148,7 +148,7 @@ TEST_CASE("Services: a flapping check does not keep a returned member held out (
     CHECK(sim.sees(0, 3, Status::Alive));
 }
 
-TEST_CASE("Services: a restarted agent has not joined until it has the member list (V5)") {
+TEST_CASE("Services: a restarted agent has not joined until it has the member list") {
     const bool leaves = GENERATE(false, true);
     Sim sim{1, offering_web()};
     sim.start(3);

@@ -40,7 +40,7 @@ TEST_CASE("services and pick: replies follow the view's index") {
     CHECK_THAT(json_call(conn, "pick", R"("Name":"web")"), Contains(R"("Code":"no-instance")"));
 }
 
-TEST_CASE("services and pick: V5, an agent that has not joined returns an error") {
+TEST_CASE("services and pick: an agent that has not joined returns an error") {
     FakeBackend backend;
     backend.fake_services.joined = false;
     TestSession conn(backend);
