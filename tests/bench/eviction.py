@@ -20,6 +20,7 @@ from harness.agents import BINARIES, command_in  # noqa: E402
 from harness.cluster import Cluster  # noqa: E402
 from harness.enrolment import form_enrolled, succeeds  # noqa: E402
 from harness.services import call  # noqa: E402
+from incidents import count_incidents  # noqa: E402
 from harness.waiting import wait_until  # noqa: E402
 
 SERVICE = '[[provide]]\nname = "web"\nport = 80\ncheck = "none"\n'
@@ -55,8 +56,9 @@ def measure(cluster, size):
     time.sleep(15)  # longer than a false failure takes
     stop.set()
     client.join()
-    failures = sum(f'"member":"{name}"' in line and "member-failed" in line for agent in rest
-                   for line in agent.cli("history", "--format=json").stdout.splitlines() for name in expected)
+    failures = count_incidents((agent.name, name) for agent in rest
+                               for line in agent.cli("history", "--format=json").stdout.splitlines()
+                               for name in expected if f'"member":"{name}"' in line and "member-failed" in line)
     lost_leases = (first.json("leader")["term"] != term) + (holder.poll() is not None)
     holder.terminate()
     holder.wait()

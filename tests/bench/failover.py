@@ -7,8 +7,8 @@ Three musterds on loopback addresses, data directories on this machine's disk. A
 is from the signal to `leader-acquired` on a survivor, by the records of its stream; then it is started again, and a
 transfer to the third one is timed likewise, from the request (one that has just started sits out what it may have
 promised before). The local question (`leader` on the socket, one connection) is timed over
-1000 of them. --check: exit status 1 if a bar of the timing is missed: at standard a median failover below 1.0 s and a
-99th percentile below 3 s, at fast a median below 0.4 s; a transfer below 0.1 s, a question below 1 ms, as medians.
+1000 of them. --check: exit status 1 if a bar of the timing is missed: at standard a median failover below 1.0 s and the
+slowest below 3 s, at fast a median below 0.4 s; a transfer below 0.1 s, a question below 1 ms, as medians.
 """
 import argparse
 import json
@@ -27,7 +27,7 @@ from harness import cases  # noqa: E402  (the harness lives beside the tests tha
 from harness.cluster import Cluster  # noqa: E402
 from harness.waiting import wait_until  # noqa: E402
 
-BARS = {"standard": {"failover_median_ms": 1000, "failover_p99_ms": 3000},
+BARS = {"standard": {"failover_median_ms": 1000, "failover_max_ms": 3000},
         "fast": {"failover_median_ms": 400}, "steady": {}}
 COMMON = {"transfer_median_ms": 100, "question_median_ms": 1}
 
@@ -132,7 +132,6 @@ def measure(rounds, timing, directory) -> dict:
         failovers.sort()
         return {"experiment": "failover", "timing": timing, "rounds": rounds,
                 "failover_median_ms": round(statistics.median(failovers), 1),
-                "failover_p99_ms": round(failovers[min(len(failovers) - 1, int(len(failovers) * 0.99))], 1),
                 "failover_max_ms": round(failovers[-1], 1),
                 "transfer_median_ms": round(statistics.median(transfers), 2),
                 "transfer_max_ms": round(max(transfers), 2),

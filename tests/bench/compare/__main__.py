@@ -48,6 +48,8 @@ def samples_of(value) -> list:
 def at(samples, where) -> float:
     if where == "median":
         return statistics.median(samples)
+    if where == "max":
+        return max(samples)
     ordered = sorted(samples)
     return ordered[min(len(ordered) - 1, int(len(ordered) * 0.99))]
 

@@ -27,7 +27,7 @@ class Row:
     unit: str
     bound: float = None
     more: bool = False
-    at: str = "median"      # or "p99", of the samples of all rounds
+    at: str = "median"      # or "p99" or "max", of the samples of all rounds
     most: float = None
     steady: bool = True
     against: str = None
@@ -157,20 +157,18 @@ def kills(fleet, scale):
     with fleet:
         fleet.gather()
         fleet.settle()
-        first, all_know, killed = [], [], set()
+        first, all_know = [], []
         for victim in fleet.agents[1:scale(31, 4)]:
             moment = time.monotonic()
             victim.kill()
-            killed.add(victim.name)
             sooner, later = fleet.until_all_say("failed", victim.name, moment)
             first.append(sooner - moment)
             all_know.append(later - moment)
-        wrong = sum(1 for _, _, event, name in fleet.told if event == "failed" and name not in killed)
-        return {"first": first, "all": all_know, "wrong": wrong}
+        return {"first": first, "all": all_know, "wrong": fleet.false_failures()}
 
 
-@experiment(Row("first", KILLED, "s", 1.0), Row("first", KILLED + ", 99th percentile", "s", at="p99"),
-            Row("first", "the same, beside our own median", "s", 1.15, at="p99", own="first"),
+@experiment(Row("first", KILLED, "s", 1.0), Row("first", KILLED + ", slowest of 30", "s", at="max"),
+            Row("first", "the same, beside our own median", "s", 1.15, at="max", own="first"),
             Row("all", "one of 128 killed, until all know", "s"), Row("wrong", "false failures meanwhile", "", most=0), rounds=1, waits=True)
 def detection(kind, scale):
     return kills(Fleet(kind, scale(128, 30)), scale)

@@ -7,6 +7,7 @@ from harness import cases
 from harness.cluster import Cluster
 from harness.waiting import Expired
 from idle import cpu_seconds, switches
+from incidents import count_incidents
 
 from .logs import Logs
 from .traffic import as_agent
@@ -100,6 +101,12 @@ class Fleet:
             return not missed and last
 
         return self.until(none, seconds, "some failing, and all being back")
+
+    def false_failures(self) -> int:
+        """Returns the number of distinct failures that were reported of the agents that still run."""
+        running = {agent.name for agent in self.agents if agent.running}
+        return count_incidents((observer, name) for _, observer, event, name in self.told
+                               if event == "failed" and name in running)
 
     # ---- what is done to them ----
 

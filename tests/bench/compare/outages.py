@@ -26,9 +26,7 @@ def detection_silent(kind, scale):
             first.append(sooner - began)
             all_know.append(later - began)
         traffic.heal()
-        silenced = {victim.name for victim in victims}
-        wrong = sum(1 for _, _, event, name in fleet.told if event == "failed" and name not in silenced)
-        return {"first": first, "all": all_know, "wrong": wrong}
+        return {"first": first, "all": all_know, "wrong": fleet.false_failures()}
 
 
 @experiment(Row("back", "one of 50 resumes after it was declared failed, until all list it", "s"), rounds=1, waits=True)

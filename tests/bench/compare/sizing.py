@@ -39,9 +39,7 @@ def measure(kind, members) -> dict:
             began = time.monotonic()
             victim.kill()
             detection.append(fleet.until_all_say("failed", victim.name, began)[1] - began)
-        running = {agent.name for agent in fleet.agents if agent.running}
-        wrong = sum(event == "failed" and name in running for _, _, event, name in fleet.told)
-        return {"traffic": rate, "detection": detection, "wrong": wrong}
+        return {"traffic": rate, "detection": detection, "wrong": fleet.false_failures()}
 
 
 @experiment(*(row for size in SIZES for row in (

@@ -12,6 +12,7 @@ from availability.isolation import TRIAL_TIMEOUT, print_figures
 from availability.web import Load, Proxy
 from harness.router import Router
 from harness.waiting import wait_until
+from incidents import count_incidents
 
 from .conditions import HOLDERS, NETWORKS, VOTERS, Network
 from .meters import ConnectionTestCounter, Holder, Upstreams
@@ -42,9 +43,10 @@ class RoutedCluster(Cluster):
         self.proxy = Proxy(self.musters[0], len(self.instances), tag)
 
     def false_failures(self) -> int:
-        """Returns how often a running member was reported as failed, summed over all agents."""
+        """Returns the number of distinct failures that were reported of running members."""
         running = {agent.name: agent for agent in self.agents if agent.host.running}
-        return sum(name in running for agent in running.values() for name in agent.failures())
+        return count_incidents((agent.name, name) for agent in running.values() for name in agent.failures()
+                               if name in running)
 
 
 def warm_up(holders: list[Holder]) -> None:
