@@ -202,6 +202,42 @@ def a_host_that_waits_for_its_lease_pages_only_for_peers_that_are_down(run: Run)
 
 
 @case(budget=150, needs="root")
+def a_sole_voter_that_waits_for_its_lease_pages_nobody(run: Run) -> None:
+    world, cluster = run.closing(World(2)), run.cluster()
+    voter, peer = add_agent(cluster, world.hosts[0], "--voter", "--expect=1"), add_agent(cluster, world.hosts[1])
+    form_enrolled(cluster.agents)
+    succeeds(voter, "wait", "--leader", "--timeout=30s")
+    voter.terminate()
+    pages = Path(run.directory, "pages")
+    with open(voter.config, "a") as file:
+        file.write(hook("page", "member-failed", only="leader", shell=f"echo $MUSTER_MEMBER >>{pages}"))
+    remove_addresses(world.hosts[0])
+    voter.start()
+    wait_until(lambda: "member-failed" in dict(calls(voter, peer)), 30, "the end of the start-up period")
+    succeeds(voter, "leader", "--am-i", "--wait", "--timeout=30s", timeout=40)
+    holds_for(lambda: not pages.exists(), 15, "no page during the wait")
+    grant_lease(world.hosts[0], voter.ip)
+    wait_for_return(cluster, voter)
+    wait_until(lambda: voter.json("hooks", "status", "page")["waiting"] == 0, 60, "an empty queue", every=0.5)
+    check(not pages.exists(), "no page after the wait")
+
+
+@case(budget=150, needs="root")
+def a_leader_whose_lease_is_very_late_leads_after_the_wait_and_runs_its_start_hook(run: Run) -> None:
+    world, cluster = run.closing(World(2)), run.cluster()
+    leader, _ = (add_agent(cluster, host) for host in world.hosts)
+    form_enrolled(cluster.agents)
+    leader.kill()  # After a crash, the move to loopback takes longest.
+    started = Path(run.directory, "started")
+    with open(leader.config, "a") as file:
+        file.write(hook("boot", "start", only="leader", shell=f"touch {started}"))
+    remove_addresses(world.hosts[0])
+    check("waiting for" in succeeds(leader.start(), "leader", code=1).stdout, "the reason for having no leader")
+    wait_until(started.exists, 90, lambda: f"the hook: {leader.json('hooks', 'status', 'boot')}", every=1)
+    succeeds(leader, "leader", "--am-i", "--unfenced")
+
+
+@case(budget=150, needs="root")
 def a_member_whose_lease_is_very_late_uses_loopback_meanwhile(run: Run) -> None:
     world, cluster = run.closing(World(2)), run.cluster()
     first, agent = (add_agent(cluster, host) for host in world.hosts)

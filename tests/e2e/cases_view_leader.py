@@ -1,5 +1,6 @@
 """The leader of a cluster without voters: its events, priorities and commands."""
 import re
+import shutil
 import signal
 from pathlib import Path
 
@@ -9,7 +10,7 @@ from cases_member_data import wait_for_finding
 from harness.agents import MusterAgent
 from harness.background import Background
 from harness.cases import Run, case
-from harness.enrolment import form_enrolled, succeeds
+from harness.enrolment import data_of, form_enrolled, succeeds
 from harness.journal import history
 from harness.recorder import hook
 from harness.waiting import check, check_equal, holds_for, wait_until
@@ -140,6 +141,48 @@ def the_leader_without_voters_publishes_itself_again_after_a_failure_that_it_nev
     world.heal()
     first.send_signal(signal.SIGCONT)
     wait_until(lambda: is_published(first), 30, "the first leader after the suspend")
+
+
+def claim_hook(claims: Path) -> str:
+    """Returns a hook that records each event in which its host is the leader, with the host's API socket."""
+    return hook("float", "unfenced-leader", shell=f'[ "$MUSTER_LEADER" != "$MUSTER_SELF" ] || echo $MUSTER_API >>{claims}')
+
+
+@case(budget=120, needs=("muster", "root"))
+def a_copy_of_the_leader_without_voters_does_not_take_its_role(run: Run) -> None:
+    claims, world, cluster = Path(run.directory, "claims"), run.closing(World(3)), run.cluster()
+    original, peer = (cluster.add("muster", host=host, data=True, profile="lan", config=claim_hook(claims))
+                      for host in world.hosts[:2])
+    peer.start(original.start())
+    cluster.converge()
+    succeeds(original, "tags", "set", "saved=yes")
+    clone = run.cluster().add("muster", original.name, host=world.hosts[2], data=True, profile="lan",
+                              config=claim_hook(claims))
+    original.send_signal(signal.SIGSTOP)
+    shutil.copytree(data_of(original), data_of(clone))
+    original.send_signal(signal.SIGCONT)
+    check_equal(clone.start(peer, wait=False).wait_ended(60), 3, "the exit code of the copy")
+    check_equal(set(lines_of(claims)), {original.socket}, "the hosts that took the role")
+    succeeds(original, "leader", "--am-i", "--unfenced")
+
+
+@case(budget=120, needs=("muster", "root"))
+def the_leader_without_voters_keeps_its_command_and_its_role_when_it_moves(run: Run) -> None:
+    claims, world, cluster = Path(run.directory, "claims"), run.closing(World(2)), run.cluster()
+    leader, peer = (cluster.add("muster", host=host, bind="0.0.0.0", profile="lan", config=claim_hook(claims))
+                    for host in world.hosts)
+    peer.start(leader.start())
+    cluster.converge()
+    command = Background.muster(run, leader, "run", "--as-leader", "--unfenced", "--",
+                                "sh", "-c", "echo working; exec sleep 600")
+    wait_until(lambda: "working" in command.output(), 20, command.output)
+    leader.ip = f"{world.network}.99"
+    world.change_address(world.hosts[0], leader.ip)
+    wait_until(lambda: peer.socket in lines_of(claims) and lines_of(claims)[-1] == leader.socket, 60,
+               lambda: f"the leader's claim after its stand-in's: {lines_of(claims)}")
+    cluster.converge()
+    holds_for(lambda: command.process.poll() is None and lines_of(claims)[-1] == leader.socket, 3,
+              "the command and the last claim")
 
 
 @case(needs="muster")

@@ -13,7 +13,8 @@ RELEASES = {os.path.basename(folder)[:7]: {name: os.path.join(folder, name) for 
             for folder in os.environ["PREVIOUS"].splitlines()}
 # The second release added locks and services. The third added the annex, member data and registrations.
 # The fourth added invitations, settings, backups and commands on other members. The fifth added standbys for hooks.
-FIRST, SECOND, THIRD, FOURTH, FIFTH, *_ = RELEASES.values()
+# The seventh made a leader without voters repeat its event after any outage.
+FIRST, SECOND, THIRD, FOURTH, FIFTH, _, SEVENTH, *_ = RELEASES.values()
 
 
 def since(oldest: Programs) -> tuple[Programs, ...]:

@@ -1,6 +1,7 @@
 // Which member leads without voters, and when it repeats `unfenced-leader`
 // (docs/internals/events.md, "A leader without voters").
 #include "agent/features/history/leader_tracker.h"
+#include "swim/address_change.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/availability/small_cluster.h"
 #include "tests/sim/sim.h"
@@ -57,15 +58,19 @@ void form(Sim& sim, std::size_t size) {
 }
 
 void interrupt(Sim& sim, HostId host, const std::string& outage, Duration length) {
-    if (outage == "cut")
+    if (outage == "cut") {
         sim.cut_off(host);
-    else
-        outage == "pause" ? sim.pause(host) : sim.suspend(host);
-    sim.run_for(length);
-    if (outage == "cut")
+        sim.run_for(length);
         sim.heal();
-    else
-        outage == "pause" ? sim.resume(host) : sim.wake_up(host);
+    } else if (outage == "pause") {
+        sim.pause(host);
+        sim.run_for(length);
+        sim.resume(host);
+    } else {
+        sim.suspend(host);
+        sim.run_for(length);
+        sim.wake_up(host);
+    }
 }
 
 // Returns whether a command may run on `host` under `muster run --as-leader --unfenced`.
@@ -78,22 +83,22 @@ bool is_granted_lease(Sim& sim, HostId host) {
 
 TEST_CASE("View leader: the last claim after an outage is the leader's") {
     Sim sim{GENERATE(from_range(seeds(1))), SmallCluster::options()};
-    const std::size_t size = GENERATE(2U, 3U);
+    const Duration length = GENERATE(as<Duration>{}, 5s, 6s, 7s, 10s, 45s, 3h);
+    const std::size_t size = GENERATE_COPY(range(2U, length > 1h ? 3U : 4U));
     const HostId absent = GENERATE(0U, 1U);
     const std::string outage = GENERATE("cut", "pause", "suspend");
-    const Duration length = GENERATE(as<Duration>{}, 5s, 6s, 7s, 10s, 45s, 3h);
     const bool is_slow = GENERATE(false, true);
     CAPTURE(size, absent, outage, length / 1s, is_slow);
-    if (length > 1h && (size > 2 || absent != 0))
-        return;  // these take long, and add no other state
-    if (is_slow)
-        sim.network().link() = {.delay_min = 200ms, .delay_mean = 280ms};
+    if (is_slow)  // round trips of 600 ms, the most that the manual allows
+        sim.network().link() = {.delay_min = 280ms, .delay_mean = 300ms};
     Claims claims(sim);
     form(sim, size);
+    claims.clear();
     interrupt(sim, absent, outage, length);
     sim.run_for(2min);
     REQUIRE(sim.converged());
-    CHECK(claims.hosts().back() == 0);
+    // A short outage may end before any host has failed.
+    CHECK((claims.hosts().empty() ? length < 45s : claims.hosts().back() == 0));
     claims.clear();
     sim.run_for(1min);
     CHECK(claims.hosts().empty());
@@ -119,7 +124,7 @@ TEST_CASE("View leader: nine isolated hosts that return one by one do not get it
     Claims claims(sim);
     form(sim, 10);
     for (HostId host = 1; host < 10; ++host)
-        sim.cut_off(host);
+        sim.network().block_host(host, /*in=*/true, /*out=*/true);
     sim.run_for(2min);
     const TimePoint repaired = sim.now();
     for (HostId host = 1; host < 10; ++host) {
@@ -134,7 +139,7 @@ TEST_CASE("View leader: nine isolated hosts that return one by one do not get it
     CHECK(claims.hosts().back() == 0);
 }
 
-TEST_CASE("View leader: only a leader that had a stand-in is made to refute") {
+TEST_CASE("View leader: only a leader that returns is made to refute, by counted notices") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     const bool is_first_notice_lost = GENERATE(false, true);
     const HostId absent = GENERATE(0U, 2U);
@@ -160,8 +165,11 @@ TEST_CASE("View leader: only a leader that had a stand-in is made to refute") {
     for (const HostId host : {0U, 1U, 2U})
         counted += sim.node(host).stats().packets_out;
     CHECK(counted == sent_packets);
-    for (const HostId host : {0U, 1U, 2U})
-        CHECK(sim.node(host).stats().refutations == one_if(host == 0));
+    // The second follower may see the leader return with its first refutation.
+    CHECK(sim.node(0).stats().refutations >= 1);
+    CHECK(sim.node(0).stats().refutations <= 1 + one_if(absent == 0));
+    for (const HostId host : {1U, 2U})
+        CHECK(sim.node(host).stats().refutations == 0);
 }
 
 TEST_CASE("View leader: the leader of two hosts refutes after its stand-in has begun to lead") {
