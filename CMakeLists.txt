@@ -43,6 +43,7 @@ muster_static_program(musterd)
 muster_static_program(muster)
 
 include(daemon/toolchain/tuning.cmake)        # optimisation levels and precompiled headers
+include(daemon/toolchain/editing.cmake)       # sources that compile by themselves
 
 add_subdirectory(systemd)
 add_subdirectory(docs)
