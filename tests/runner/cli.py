@@ -1,6 +1,5 @@
 """The command line of tests/run.sh."""
 import argparse
-import dataclasses
 import difflib
 import fcntl
 import math
@@ -58,8 +57,7 @@ def one_suite(name: str, pattern: str | None) -> list[Step]:
              + "--list shows all suites.")
     if pattern and not known[name].pattern:
         fail(f"the suite '{name}' takes no pattern. Run it without one.")
-    return [dataclasses.replace(step, command=(*step.command, pattern)) if pattern and step.name == name else step
-            for step in selection.with_needs([name], suites.STEPS)]
+    return selection.with_needs([name], suites.narrowed(name, pattern) if pattern else suites.STEPS)
 
 
 def affected_suites() -> list[str]:

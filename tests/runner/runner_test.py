@@ -166,6 +166,24 @@ class Selection(unittest.TestCase):
     def test_the_quick_suites_build_only_the_quick_preset(self):
         self.assertEqual({each.builds for each in selection.with_needs(suites.QUICK, suites.STEPS)}, {"", "quick"})
 
+    def test_one_test_program_is_built_by_itself(self):
+        def targets(pattern):
+            steps = selection.with_needs(["unit"], suites.narrowed("unit", pattern))
+            self.assertEqual(steps[-1].command[-1], pattern)
+            return [target for each in steps if each.builds for target in each.command[3:]]
+
+        self.assertEqual(targets("ring_tests"), ["ring_tests"])
+        for pattern in ("ring", "torn or rotten", "no_such_tests"):
+            self.assertIn("all", targets(pattern))
+
+    def test_only_single_cases_of_real_processes_use_the_quick_programs(self):
+        for name in ("e2e", "interop"):
+            for table, preset, programs in ((suites.narrowed(name, "case"), "quick", "quick"),
+                                            (suites.STEPS, "release", "")):
+                steps = selection.with_needs([name], table)
+                self.assertEqual([each.builds for each in steps if each.builds], [preset])
+                self.assertEqual(steps[-1].programs, programs)
+
     def test_a_full_run_tests_no_program_of_the_quick_preset(self):
         self.assertEqual([each.name for each in suites.STEPS if each.programs and each.name in suites.FULL], [])
 

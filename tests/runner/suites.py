@@ -3,9 +3,11 @@
 Where the scheduler has a choice, it starts the earlier step. So the build that others wait for comes first, and long
 suites that mostly wait come before short ones.
 """
+import dataclasses
+import re
 import shlex
 
-from .step import Load, Step
+from .step import ROOT, Load, Step
 
 PROGRAMS = ("swim/*", "agent/*", "daemon/*", "cli/*")
 UNIT_TESTED = tuple(folder + suffix for folder in (*PROGRAMS, "tests/unit/*") for suffix in (".cpp", ".h"))
@@ -220,3 +222,19 @@ FULL = ("compat-release", "e2e", "interop", "systemd", "package", "upgrade", "pa
         "released", "e2e-main-asan", "unprivileged", "latest-unit", "latest", *STYLE)
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")
+
+
+def is_test_program(name: str) -> bool:
+    lists = (ROOT / "tests").rglob("CMakeLists.txt")
+    return any(name in re.findall(r"muster_test\((\w+)", file.read_text()) for file in lists)
+
+
+def narrowed(name: str, pattern: str) -> list[Step]:
+    """Returns the table in which the suite `name` runs only the cases that match, and builds only what they need."""
+    steps = {step.name: step for step in STEPS}
+    suite = dataclasses.replace(steps[name], command=(*steps[name].command, pattern))
+    if name == "unit" and is_test_program(pattern):
+        steps["quick-tests"] = build("quick-tests", f"build {pattern}", "quick", pattern, ("unit",))
+    elif name in ("e2e", "interop"):
+        suite = dataclasses.replace(suite, needs=("quick", "serf"), programs="quick")
+    return list((steps | {name: suite}).values())

@@ -1,8 +1,8 @@
 #!/bin/bash
 # ctest.sh PRESET -L|-LE LABEL [PATTERN]: runs a preset's tests with (-L) or without (-LE) a label.
 #
-# PATTERN selects the ctest entries whose name contains it. If there are none, it selects the
-# Catch2 cases whose name contains it.
+# PATTERN selects the test program of that name, or else the ctest entries whose name contains it. If
+# there are none, it selects the Catch2 cases whose name contains it.
 #
 # The last line is `N passed, N failed, N skipped`. It counts each Catch2 case, and one for each
 # other ctest entry. A program that crashes counts as one failure. A case that calls skip() of
@@ -78,9 +78,13 @@ run_cases() {
     count 0 <<<"$results"
 }
 
+has_entry() { [[ $pattern =~ ^[a-z0-9_]+$ ]] && ctest "${selection[@]}" -N -R "$1" 2>/dev/null | grep -q 'Test  *#'; }
+
 if [ -z "$pattern" ]; then
     run_entries
-elif [[ $pattern =~ ^[a-z0-9_]+$ ]] && ctest "${selection[@]}" -N -R "$pattern" | grep -q 'Test  *#'; then
+elif [[ $pattern == *_tests ]] && has_entry "^$pattern\$"; then
+    run_entries -R "^$pattern"  # with the entries for its APART files; other programs may not be built
+elif has_entry "$pattern"; then
     run_entries -R "$pattern"
 else
     run_cases
