@@ -13,13 +13,30 @@ import muster
 
 PORT = 9000
 MAX_VALUE = 1 << 20
+MAX_AGENT_ABSENCE = 3  # seconds; after that, other hosts may have taken over this host's keys
 values: dict[str, bytes] = {}
 
 
 def serve_here(method: str, key: str, value: bytes) -> tuple[int, bytes]:
     if method == "PUT":
         values[key] = value
-    return (200, values[key]) if key in values else (404, b"no such key\n")
+    found = values.get(key)
+    return (404, b"no such key\n") if found is None else (200, found)
+
+
+def drop_moved_keys(live: muster.LiveRing) -> None:
+    """Keeps a value only while this host owns its key, because another owner may overwrite it. Never returns."""
+    ring, agent_seen = live.now(), time.monotonic()
+    while True:
+        if new_ring := live.changed(ring, timeout=0.5):
+            for key in list(values):
+                if not (ring.is_mine(key) and new_ring.is_mine(key)):
+                    del values[key]
+            ring = new_ring
+        if not live.trouble:
+            agent_seen = time.monotonic()
+        elif time.monotonic() - agent_seen > MAX_AGENT_ABSENCE:
+            values.clear()
 
 
 def ask_owners(method: str, key: str, value: bytes) -> tuple[int, bytes]:
@@ -58,6 +75,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 server = http.server.ThreadingHTTPServer((sys.argv[1] if len(sys.argv) > 1 else "", PORT), Handler)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 with muster.LiveRing("cache") as ring:
+    threading.Thread(target=drop_moved_keys, args=[ring], daemon=True).start()
     while True:  # A task for one host: it belongs to the owner of its name.
         if ring.now().is_mine("report"):
             print(f"this host runs the report, and has {len(values)} keys", flush=True)
