@@ -1,0 +1,17 @@
+#!/bin/sh
+# Gives wg0 the peers in peers.conf, which wireguard.mustache renders, and those in wg0.conf.
+# It leaves out a peer whose key is malformed, because wg would reject the whole file.
+set -eu
+
+# Both files are read first, so that an error cannot leave wg0 with half of its configuration.
+interface=$(wg-quick strip wg0)
+# awk reads one peer at a time. A key is 32 bytes in base64, which limits its last digit.
+peers=$(awk -v RS= -F '\n' '
+    match($0, /\nPublicKey = [A-Za-z0-9+\/]+[AEIMQUYcgkosw048]=\n/) && RLENGTH == length("\nPublicKey = \n") + 44 {
+        print
+        next
+    }
+    /\[Peer\]/ { print "left out a peer whose key is malformed: " $1 > "/dev/stderr" }
+' /etc/wireguard/peers.conf)
+
+printf '%s\n' "$interface" "$peers" | wg syncconf wg0 /dev/stdin
