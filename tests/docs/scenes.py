@@ -12,8 +12,11 @@ import tempfile
 import time
 import traceback
 
+import cases_examples  # noqa: F401 (registers its scenes)
+import cases_procedures  # noqa: F401
 import documents
 import place
+import recipes
 import selftest
 import shape
 from harness.agents import BINARIES, ENVIRONMENT, ROOT
@@ -41,6 +44,8 @@ def play(scene):
                                    invited="invited" in words)
             elif step.kind == "verb":
                 here.perform(step.text)
+            elif step.kind == "call":
+                step.function(here)
             elif step.kind == "file":
                 for name in hosts(here, step):
                     here.write(name, step.path, step.text + "\n")
@@ -195,7 +200,7 @@ def main():
     parser.add_argument("--jobs", type=int, default=int(os.environ.get("JOBS", 5)))
     options = parser.parse_args()
     counts = {"passed": 0, "failed": 0, "skipped": 0}
-    scenes, exceptions, commands = [], [], Commands()
+    scenes, exceptions, commands = list(recipes.SCENES), [], Commands()
     if not options.patterns:
         counts["passed"], wrong = selftest.complaints()
         counts["failed"] = len(wrong)

@@ -1,0 +1,189 @@
+"""Hooks, templates and programs that users copy, through a fault and the return to normal."""
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+
+from harness.agents import ROOT
+from harness.machine import shimmed
+from harness.waiting import check, check_equal, holds_for, wait_until
+from recipes import block, scene
+
+EXAMPLES = "/usr/share/doc/muster/examples"
+
+
+def example(path):
+    return pathlib.Path(ROOT, "docs/examples", path).read_text()
+
+
+@scene("place 2 invited")
+def alerts_outlast_an_outage_of_their_receivers(hosts):
+    """Each retry is made due by restarting the agent with a wall clock that is ten minutes later."""
+    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("hooks.md", "Send one mail for the cluster"))
+    hosts.write("n1", "/etc/muster/conf.d/page.toml", block("hooks.md", "Configuration"))
+    hosts.must("n2", "muster tags set role=web")
+    hosts.until("n1", "muster members | grep role=web")
+    hosts.must("n1", "muster reload")
+    hosts.perform("kill n2")
+    shimmed(hosts.shared, "CLOCK_SHIM", "")
+
+    def restart_later(minutes):
+        hosts.must("n1", f"echo {minutes * 60} > /run/clock; "
+                         "LD_PRELOAD=/mnt/machine_shim.so CLOCK_SHIM=/run/clock systemctl restart musterd")
+
+    def wait_for_failures(count):
+        """The count starts again with the agent."""
+        hosts.until("n1", f"muster hooks status --json | jq -se '[.. | .failed? | numbers] | min >= {count}'")
+
+    wait_for_failures(3)
+    for minutes in (10, 20, 30):  # The default allows six attempts.
+        restart_later(minutes)
+        wait_for_failures(1)
+    check_equal(hosts.must("n1", "muster hooks list --dead mail; muster hooks list --dead page").count("n2"), 0,
+                "the dead letters")
+
+    hosts.begin("n1", "python3 /mnt/mail_server.py /mnt/mail")
+    hosts.write("n1", "/usr/local/bin/page", '#!/bin/sh\necho "$*" >> /mnt/pages\n')
+    hosts.until("n1", "chmod +x /usr/local/bin/page; ss -ltn | grep 127.0.0.1:25")
+    restart_later(40)
+    hosts.until("n1", "test -s /mnt/mail -a -s /mnt/pages")
+    for file in ("/mnt/mail", "/mnt/pages"):
+        times = re.findall(r"\d{4}-\d\d-\d\dT[\d:.]+Z", hosts.must("n1", f"cat {file}"))
+        check_equal(len(times), 1, f"the number of alerts with a time in {file}")
+        # The alert has the time of the failure. The time of sending is in the future.
+        hosts.must("n1", f"test $(date +%s -d {times[0]}) -le $(date +%s)")
+
+
+def install_wireguard(hosts, name):
+    """wg-quick uses wireguard-go if the kernel has no WireGuard."""
+    for package in ("wireguard-tools", "wireguard-go"):
+        folder = subprocess.check_output([f"{ROOT}/tests/support/unpack.sh", package], text=True).strip()
+        shutil.copytree(folder, f"{hosts.shared}/wireguard", dirs_exist_ok=True)
+    hosts.must(name, "cp /mnt/wireguard/* /usr/local/bin; mkdir -p /etc/wireguard; "
+                     f"cp {EXAMPLES}/templates/wireguard* /etc/wireguard")
+
+
+@scene("place 3 invited")
+def wireguard_keeps_its_peers_through_a_restart_and_a_malformed_key(hosts):
+    install_wireguard(hosts, "n1")
+    private, fixed, second, third = (hosts.must("n1", "wg genkey").strip() for _ in range(4))
+    template = example("templates/wireguard.mustache")
+    lines = "\n".join(re.findall(r"(?m)^    (\w+ = .*)", template))
+    hosts.write("n1", "/etc/wireguard/wg0.conf", f"[Interface]\nPrivateKey = {private}\nAddress = 10.9.0.1/24\n"
+                                                 f"{lines}\n[Peer]\nPublicKey = {fixed}\nAllowedIPs = 10.9.0.9/32\n")
+
+    def wg_quick(verb):
+        hosts.must("n1", f"wg-quick {verb} wg0 &> /run/wg-quick.log || {{ cat /run/wg-quick.log; false; }}")
+
+    def peers():
+        return sorted(hosts.must("n1", "wg show wg0 peers").split())
+
+    def wait_for_peers(*keys):
+        wait_until(lambda: peers() == sorted([fixed, *keys]), 60, lambda: f"the peers {keys}, but {peers()}")
+
+    wg_quick("up")  # peers.conf does not exist yet.
+    hosts.must("n2", f"muster tags set wg_key={second} wg_ip=10.9.0.2")
+    hosts.begin("n1", re.search(r"(?m)^    (muster render .*)", template)[1])
+    wait_for_peers(second)
+    for malformed in (third[1:], third[:-2] + "B=", "A" + third):
+        hosts.must("n3", f"muster tags set wg_key={malformed} wg_ip=10.9.0.3")
+        hosts.until("n1", f"grep -F '= {malformed}' /etc/wireguard/peers.conf")
+        wg_quick("down")
+        hosts.until("n1", "! pgrep -x wireguard-go --runstates R,S")
+        wg_quick("up")
+        check_equal(peers(), sorted([fixed, second]), f"the peers beside the key {malformed}")
+        hosts.must("n1", "grep 'malformed: # n3' /run/wg-quick.log")
+    hosts.must("n3", f"muster tags set wg_key={third}")
+    wait_for_peers(second, third)
+    hosts.perform("stop n2")
+    wait_for_peers(third)
+    check_equal(hosts.must("n1", "wg show wg0 listen-port").strip(), "51820", "the port")
+    hosts.must("n1", "muster render /etc/wireguard/wireguard.mustache --status 'alive|leaving|left|failed' | grep n2")
+
+
+class Cache:
+    """Runs cache.py on both hosts, and sends the requests to n1."""
+
+    def __init__(self, hosts):
+        self.hosts = hosts
+        for name in hosts.names:
+            hosts.write(name, "/etc/muster/conf.d/ring.toml", block("clients.md", "Shard a cache", "[[ring]]"))
+            hosts.must(name, "muster reload")
+            hosts.begin(name, block("clients.md", "Shard a cache", "service run"))
+        self.wait_for_owners(2)
+        owners = hosts.must("n1", "seq -f /key-%g 50 | muster ring owners --ring cache -")
+        self.key_of = {owner: key for key, owner in re.findall(r"(\S+): (\w+)", owners)}
+
+    def wait_for_owners(self, count):
+        self.hosts.until("n1", f"muster ring owners key --ring cache -n 2 --json | jq -e '.owners | length == {count}'")
+        self.hosts.until("n1", "muster wait --ring-agreed --ring cache --timeout 5s")
+
+    def put(self, owner, value):
+        self.hosts.must("n1", f"curl -fsS -X PUT -d {value} http://localhost:9000{self.key_of[owner]}")
+
+    def get(self, owner):
+        return self.hosts.must("n1", f"curl -sS http://localhost:9000{self.key_of[owner]}").strip()
+
+
+def check_overwritten_key(hosts, take_out, bring_back):
+    cache = Cache(hosts)
+    # A value that arrives just before the cache has seen the new ring is dropped.
+    wait_until(lambda: [cache.put(owner, "old") or cache.get(owner) for owner in hosts.names] == ["old"] * 2, 30,
+               "both values")
+    hosts.must("n2", take_out)
+    cache.wait_for_owners(1)
+    cache.put("n2", "new")
+    hosts.must("n2", bring_back)
+    cache.wait_for_owners(2)
+    check_equal(cache.get("n2"), "no such key", "the key that was overwritten")
+    check_equal(cache.get("n1"), "old", "the key that never moved")
+    return cache
+
+
+@scene("place 2 invited")
+def the_cache_forgets_a_key_that_was_overwritten_during_a_drain(hosts):
+    cache = check_overwritten_key(hosts, "muster drain on", "muster drain off")
+    cache.put("n2", "newest")
+    hosts.must("n2", "muster drain on")
+    cache.wait_for_owners(1)
+    check_equal(cache.get("n2"), "no such key", "the key on the host that had it during the first drain")
+
+
+@scene("place 2 invited")
+def the_cache_forgets_a_key_that_was_overwritten_while_its_agent_was_dead(hosts):
+    cache = check_overwritten_key(hosts, "systemctl kill --signal=KILL musterd", "systemctl start musterd")
+    cache.put("n2", "newest")
+    hosts.must("n2", "systemctl restart musterd")
+    cache.wait_for_owners(2)
+    holds_for(lambda: cache.get("n2") == "newest", 5, "a quick restart of the agent lost the key")
+
+
+def kubernetes_pod():
+    import yaml  # Listing the scenes must not need this package.
+
+    _, stateful_set = yaml.safe_load_all(example("kubernetes/muster.yaml"))
+    return stateful_set["spec"]["template"]["spec"]
+
+
+@scene("place 3 empty")
+def the_kubernetes_probe_reaches_ipv4_and_ipv6_pods(hosts):
+    container, = kubernetes_pod()["containers"]
+    probe = container["readinessProbe"]["httpGet"]
+    hosts.must("n2", "echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6")
+    hosts.must("n3", "ip -4 address flush dev eth0; ip -6 route add default via fd77::254")
+    for name, address in (("n2", "10.0.0.2"), ("n3", "fd77::3")):
+        hosts.must(name, f"echo {address} muster-seeds >> /etc/hosts")
+        hosts.begin(name, f"musterd --data-dir /var/lib/muster {shlex.join(container['args'])}")
+        host = f"[{address}]" if ":" in address else address
+        hosts.until("n1", f"curl -fsSg http://{host}:{probe['port']}{probe['path']}", 30)
+
+
+@scene("place 1 empty")
+def the_kubernetes_pod_has_the_fields_that_the_restricted_level_requires(_):
+    pod = kubernetes_pod()
+    container, = pod["containers"]
+    context = pod["securityContext"] | container.get("securityContext", {})
+    required = {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}, "allowPrivilegeEscalation": False,
+                "capabilities": {"drop": ["ALL"]}}
+    check(required.items() <= context.items(), f"the security context is {context}")

@@ -1,0 +1,141 @@
+"""Blocks that an operator pastes, on a day when one of their commands fails. The pages' scenes test the good day."""
+from harness.waiting import check, check_equal
+from recipes import block, impatient, paste, scene
+
+# Replaces every program with a function that prints its command line, and fails if that starts with $failing.
+TRACE = """PATH=/nonexistent
+command_not_found_handle() { echo "$*" >&2; [[ $* != "$failing"* ]]; }
+"""
+
+# The page, the heading, and the commands after whose failure the block must stop
+CHAINS = (
+    ("install.md", "Install the static programs", ("sha256sum", "tar")),
+    ("install.md", "Install without the package", ("cmake --build", "sudo cmake --install")),
+    ("maintain.md", "Drain a host", ("muster drain on",)),
+    ("maintain.md", "Purge a host and start again", ("systemctl stop", "find")),
+    ("maintain.md", "Rebuild a host under the same name", ("muster enrol",)),
+    ("maintain.md", "Rename a host", ("muster enrol", "muster evict")),
+    ("security.md", "Encrypt with a shared keyring", ("install -m 600",)),
+    ("security.md", "Evict without invitations", ("install -m 600",)),
+    ("upgrade.md", "Upgrade each host", ("muster wait --members 3 --leader --voters 3 --timeout 60s",)),
+    ("upgrade.md", "Downgrade", ("systemctl stop", "find")),
+)
+
+
+def check_fails(hosts, name, text):
+    status, output = paste(hosts, name, impatient(text))
+    check(status != 0 and output, f"this block exited with {status} and printed {output!r}:\n{text}")
+    return output
+
+
+@scene("place 1 empty")
+def a_procedure_stops_at_the_command_that_fails(hosts):
+    hosts.must("n1", "touch n3.identity n4.identity")
+    continued = []
+    for page, heading, commands in CHAINS:
+        for failing in commands:
+            text = block(page, heading, failing)
+            status, output = paste(hosts, "n1", f"{TRACE}failing=nothing\n{text}")
+            check(status == 0 and len(output.splitlines()) >= len(text.splitlines()), f"{text} ran only:\n{output}")
+            status, output = paste(hosts, "n1", f"{TRACE}failing='{failing}'\n{text}")
+            if status == 0 or not output.splitlines()[-1].startswith(failing):
+                continued.append(f"{page}, {heading}: {failing}")
+    check_equal(continued, [], "the blocks that continued after a failure")
+
+
+@scene("place 1 invited")
+def a_typo_in_the_configuration_leaves_the_agent_running(hosts):
+    agent = hosts.must("n1", "pgrep -x musterd")
+    hosts.write("n1", "/etc/muster/conf.d/typo.toml", 'log_levle = "debug"\n')
+    check_fails(hosts, "n1", block("maintain.md", "Change the configuration", "--validate"))
+    check_equal(hosts.run("n1", "pgrep -x musterd"), (0, agent), "the agent's process")
+
+
+@scene("place 1 invited")
+def a_move_without_the_new_identity_keeps_the_data(hosts):
+    hosts.must("n1", "muster data set route 10.1.0.0/16; systemctl stop musterd")
+    check_fails(hosts, "n1", block("maintain.md", "Move a host to another cluster", "enrol"))
+    check(hosts.run("n1", "systemctl is-active musterd")[0] != 0, "the agent started with its old identity")
+    hosts.must("n1", "systemctl start musterd; muster data get route")
+
+
+@scene("place 1 invited")
+def a_backup_fails_while_the_agent_is_down(hosts):
+    backup = block("maintain.md", "Back up")
+    hosts.must("n1", backup)
+    hosts.must("n1", backup)  # The next day's backup replaces it.
+    hosts.perform("kill n1")
+    check_fails(hosts, "n1", backup)
+
+
+@scene("place 1 invited")
+def a_damaged_backup_does_not_start_the_agent(hosts):
+    hosts.must("n1", block("maintain.md", "Back up"))
+    hosts.must("n1", "systemctl stop musterd; rm -r /var/lib/muster/*; truncate -s 100 muster.backup")
+    check_fails(hosts, "n1", block("maintain.md", "Restore one host"))
+    check(hosts.run("n1", "systemctl is-active musterd")[0] != 0, "the agent started without its data")
+
+
+@scene("place 1 invited")
+def dead_letters_stay_until_the_hook_is_repaired(hosts):
+    hook = '[[hook]]\nname = "page"\non = "user:alarm"\nretries = 0\nshell = "cat >> /root/pager/pages"\n'
+    hosts.write("n1", "/etc/muster/conf.d/page.toml", hook)
+    hosts.must("n1", "muster reload; muster event alarm smoke")
+    hosts.until("n1", "muster hooks list --dead page | grep alarm")
+    replay = block("troubleshoot.md", "A hook does not run", "replay")
+    check_fails(hosts, "n1", replay)
+    hosts.must("n1", "muster hooks list --dead page | grep alarm; mkdir pager")
+    hosts.must("n1", replay)
+    hosts.until("n1", "grep smoke pager/pages")
+
+
+@scene("place 1 empty")
+def curl_reports_an_agent_that_is_down(hosts):
+    check_fails(hosts, "n1", block("clients.md", "Use any language"))
+    check_fails(hosts, "n1", block("api.md", "API reference", "curl"))
+
+
+def start_server(hosts, name):
+    hosts.must(name, "setsid python3 -m http.server 8080 &> /dev/null & echo $! > /run/web.pid")
+
+
+def start_backends(hosts):
+    for name in hosts.names:
+        start_server(hosts, name)
+        hosts.write(name, "/etc/muster/conf.d/web.toml", block("proxies.md", "Use nginx", "[[provide]]"))
+        hosts.must(name, "muster reload")
+    hosts.must("n1", f"muster wait --service web --count {len(hosts.names)} --timeout 50s")
+
+
+def is_drained(hosts, name):
+    return "drained" in hosts.run(name, f"muster services web --member {name}")[1]
+
+
+def deploy_step(word):
+    return block("proxies.md", "Restart a backend without losing requests", word)
+
+
+@scene("place 2 invited")
+def a_deploy_does_not_drain_the_last_backend(hosts):
+    start_backends(hosts)
+    hosts.must("n2", "kill $(cat /run/web.pid)")
+    hosts.until("n1", "muster services web | grep 'n2 .* down'")
+    check("n2" in check_fails(hosts, "n1", deploy_step("drain on")), "the step does not name the broken backend")
+    check(not is_drained(hosts, "n1"), "the last backend was drained")
+
+    start_server(hosts, "n2")
+    hosts.must("n1", deploy_step("drain on"))
+    check(is_drained(hosts, "n1"), "the backend was not drained, although the other one has returned")
+
+
+@scene("place 1 invited")
+def a_deploy_reports_a_server_that_starts_too_slowly(hosts):
+    start_backends(hosts)
+    hosts.must("n1", "muster drain on; kill -STOP $(cat /run/web.pid)")  # It accepts connections, but does not answer.
+    check("drained" in check_fails(hosts, "n1", deploy_step("drain off")), "the step does not mention the drain")
+    check(is_drained(hosts, "n1"), "the drain ended before the server answered")
+
+    hosts.must("n1", "kill -CONT $(cat /run/web.pid)")
+    status, output = paste(hosts, "n1", deploy_step("drain off"))
+    check(status == 0 and "Still" not in output, f"the repeated step exited with {status}: {output}")
+    check(not is_drained(hosts, "n1"), "the drain did not end")
