@@ -564,6 +564,13 @@ def resolved(w):
     def resolves(domain, address):
         return host.run("getent", "ahostsv4", f"web.service.{domain}", check=False).startswith(f"{address} ")
 
+    host.run("ip", "link", "add", "muster-dns-peer", "type", "bridge")      # makes the unit's first command fail
+    host.run("systemctl", "start", "--no-block", "muster-dns")
+    wait_until("the failed unit waits for a retry",
+               lambda: "auto-restart" in host.run("systemctl", "show", "--property=SubState", "muster-dns"))
+    host.run("ip", "link", "delete", "muster-dns-peer")
+    wait_until("the service resolves after the retry", lambda: resolves("muster.internal", "127.0.0.1"))
+
     for step in ("systemctl enable --now muster-dns", "systemctl restart systemd-resolved",
                  "systemctl restart muster-dns", "systemctl stop systemd-resolved && systemctl start systemd-resolved"):
         host.run("sh", "-c", step)
