@@ -97,7 +97,9 @@ void apply_address_message(BytesView message, std::vector<HostAddress>& addresse
         return;
     // The same bits have other meanings in IPv4.
     const unsigned flags = info.ifa_family == AF_INET6 ? info.ifa_flags : 0U;
-    if ((flags & IFA_F_DADFAILED) != 0)
+    // An address is unusable until duplicate address detection ends, unless it is optimistic.
+    const bool is_tentative = (flags & (IFA_F_TENTATIVE | IFA_F_OPTIMISTIC)) == IFA_F_TENTATIVE;
+    if (is_tentative || (flags & IFA_F_DADFAILED) != 0)
         addresses.erase(address);
     else if (info.ifa_scope >= RT_SCOPE_HOST)
         address->kind = HostAddress::Kind::HostLocal;
