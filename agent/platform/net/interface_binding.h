@@ -18,6 +18,8 @@ struct InterfaceBinding {
     std::optional<HostAddress> best(std::span<const HostAddress> own) const;
     // Returns the address to bind instead of `bound`, or nullopt to stay. A booting host may get
     // its best address last. The agent takes it unless that would disturb a working cluster.
+    // The agent also replaces an address that is gone, but not a deprecated one: its sockets have
+    // only one address, so members that moved together would lose each other.
     // `peers` are the known members or seeds, and `has_contact` is true if any peer has sent a
     // message.
     std::optional<HostAddress> replacement(std::span<const HostAddress> own,

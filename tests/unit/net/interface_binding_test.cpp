@@ -33,3 +33,52 @@ TEST_CASE("InterfaceBinding: takes a better address unless that disturbs a worki
         binding.replacement(own, peers, has_contact).value_or(binding.bound);
     CHECK(next.ip.ip_text() == (moves ? added : bound));
 }
+
+TEST_CASE("InterfaceBinding: replaces a lost address only on its cluster's network") {
+    using Kind = net::HostAddress::Kind;
+    const auto ip = [](const char* text) { return *Endpoint::parse(text, 0); };
+    const net::HostAddress lease{ip("10.0.0.3"), "eth0", 24};
+    const net::HostAddress stopgap{ip("169.254.0.3"), "eth0", 16, true, Kind::LinkLocal};
+    const net::HostAddress ipv6{ip("2001:db8:a::3"), "eth0", 64};
+    struct Change {
+        net::HostAddress lost;
+        net::HostAddress other;
+        std::vector<Endpoint> peers;
+        bool moves = false;
+    };
+    const std::vector<Change> changes{
+        {lease, {ip("10.0.0.9"), "eth0", 24}, {ip("192.0.2.1")}, true},
+        {lease, {ip("10.0.0.9"), "eth0", 24}, {}, true},
+        {lease, {ip("10.0.0.9"), "eth1", 24}, {ip("10.0.0.1")}, false},
+        {lease, {ip("10.0.0.80"), "eth0", 32}, {ip("10.0.0.1")}, false},  // a virtual IP
+        {lease, {ip("10.5.0.3"), "eth0", 24}, {}, false},
+        {lease, {ip("10.5.0.3"), "eth0", 24}, {ip("10.5.0.1"), ip("10.0.0.1")}, false},
+        {lease, {ip("10.5.0.3"), "eth0", 24}, {ip("10.5.0.1"), ip("10.5.0.2")}, true},
+        {lease, stopgap, {ip("169.254.0.1")}, false},
+        {stopgap, lease, {ip("10.0.0.1")}, true},
+        {ipv6, {ip("2001:db8:a::9"), "eth0", 64, true, Kind::Temporary}, {}, false},
+        {ipv6, {ip("2001:db8:b::3"), "eth0", 64}, {ip("2001:db8:a::1")}, false},
+    };
+    const Change change = GENERATE_COPY(from_range(changes));
+    const bool has_contact = GENERATE(false, true);
+    CAPTURE(change.lost.ip.ip_text(), change.other.ip.ip_text(), change.peers.size(), has_contact);
+    const net::InterfaceBinding binding{"eth0", /*prefer_ipv4=*/true, change.lost};
+    std::vector<net::HostAddress> own{change.other};
+    if (change.moves)  // a second subnet must not hide the new lease
+        own.insert(own.begin(), {ip("10.9.0.3"), "eth0", 24});
+    const net::HostAddress next =
+        binding.replacement(own, change.peers, has_contact).value_or(binding.bound);
+    CHECK(next.ip.ip_text() == (change.moves ? change.other : change.lost).ip.ip_text());
+    own.push_back(change.lost);
+    CHECK_FALSE(binding.replacement(own, change.peers, /*has_contact=*/true));
+}
+
+TEST_CASE("InterfaceBinding: keeps a deprecated address while members can reach it") {
+    const auto ip = [](const char* text) { return *Endpoint::parse(text, 0); };
+    std::vector<net::HostAddress> own{{ip("2001:db8:b::3"), "eth0", 64},
+                                      {ip("2001:db8:a::3"), "eth0", 64}};
+    const net::InterfaceBinding binding{"eth0", /*prefer_ipv4=*/true, own.back()};
+    own.back().kind = net::HostAddress::Kind::Temporary;
+    const std::vector<Endpoint> peers{ip("2001:db8:a::1")};
+    CHECK_FALSE(binding.replacement(own, peers, /*has_contact=*/true));
+}
