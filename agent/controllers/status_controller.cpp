@@ -270,7 +270,12 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.bind = address.bind();
     facts.advertise = node.advertise();
     facts.awaits_network = address.is_awaited();
-    facts.is_behind_nat = !address.is_automatic() && !is_host_address(node.advertise());
+    if (const std::string& interface = agent_.discovery.interface_name();
+        !interface.empty() && !is_host_address(address.bind())) {
+        facts.interface_without_bind = interface;
+    }
+    facts.is_behind_nat = address.choice().reason == net::AdvertiseReason::Configured &&
+                          !is_host_address(node.advertise());
     facts.members_at_own_address = members_at_address(members, node.advertise());
     facts.other_family_members = members_of_other_family(members, facts);
     facts.paths = node.probe_paths(now());

@@ -37,8 +37,8 @@ public:
     // Checks the seeds and chooses the address to advertise. Call once, before any other method.
     Result<void> open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
                       bool prefer_ipv4);
-    // Makes the agent move to a better address of its interface, if one appears. `rebind` moves the
-    // sockets. Call before start().
+    // Makes the agent move to a new or better address of its interface, if one appears. `rebind`
+    // moves the sockets. Call before restore_address() and start().
     using Rebind = std::function<Result<void>(const Endpoint&)>;
     void follow_interface(const net::InterfaceBinding& interface, Rebind rebind);
     // Chooses the address again, from the previous run's address and members.
@@ -74,6 +74,8 @@ public:
     void on_joined_by(const Endpoint& peer, const Endpoint& local);
 
     const net::AdvertiseAddress& address() const { return *address_; }
+    // Returns the interface from which the bind address was chosen, or an empty string.
+    const std::string& interface_name() const { return interface_name_; }
     // Returns "SEED: ERROR" for each seed whose last lookup failed.
     const std::vector<std::string>& unresolved_seeds() const { return unresolved_seeds_; }
     // Returns "ADDRESS: ERROR" for each seed that did not respond. Unless this agent is `alone`,
@@ -114,7 +116,8 @@ private:
 
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;
-    std::optional<net::InterfaceBinding> interface_;
+    std::string interface_name_;
+    std::optional<net::InterfaceBinding> interface_;  // set if the sockets may move
     Rebind rebind_;
     TimePoint next_address_check_ = never;
     TimePoint network_wait_ends_{};

@@ -232,9 +232,10 @@ void check_receive_buffer(const Facts& facts, Report& out) {
 }
 
 void check_send_errors(const Facts& facts, Report& out) {
-    // check_address_family() explains the errors for members of another family.
-    const bool is_explained = !facts.other_family_members.empty() &&
-                              facts.socket.send_error_to.is_ipv4() != facts.uses_ipv4();
+    // Other findings explain the errors of a lost address, and those for members of another family.
+    const bool is_explained = !facts.interface_without_bind.empty() ||
+                              (!facts.other_family_members.empty() &&
+                               facts.socket.send_error_to.is_ipv4() != facts.uses_ipv4());
     if (facts.recent.packets_unsent < min_unsent_packets || is_explained ||
         facts.socket.has_regained_route) {
         return;
@@ -366,6 +367,16 @@ void check_rpc_token(const Facts& facts, Report& out) {
     out.add({problem, evidence,
              "set `rpc_auth` or remove `rpc_addr`, and restart musterd; if this host has untrusted "
              "users, also run muster keys rotate"});
+}
+
+void check_bind_address(const Facts& facts, Report& out) {
+    const std::string& interface = facts.interface_without_bind;
+    if (interface.empty())
+        return;
+    out.add({"this agent's address is gone",
+             "it listens on " + facts.bind.ip_text() + ", which " + interface + " no longer has",
+             "if " + interface +
+                 " has a new address, restart musterd; otherwise check the link and DHCP"});
 }
 
 void check_advertise_address(const Facts& facts, Report& out) {
@@ -525,7 +536,8 @@ void check_disk(const Facts& facts, Report& out) {
 }  // namespace
 
 void diagnose(const Facts& facts, Report& out) {
-    for (const auto rule : {check_seeds,
+    for (const auto rule : {check_bind_address,
+                            check_seeds,
                             check_stalls,
                             check_advertise_address,
                             check_duplicate_address,

@@ -42,8 +42,9 @@ struct Facts {
     // Members in an address family that this agent is not bound to, or that its host lacks.
     std::vector<std::string> other_family_members;
     Endpoint bind;
-    bool awaits_network = false;  // the host does not have the advertised address yet
-    bool is_behind_nat = false;   // `advertise` is set to an address that this host does not have
+    std::string interface_without_bind;  // the `interface` setting, if it has lost `bind`
+    bool awaits_network = false;         // the host does not have the advertised address yet
+    bool is_behind_nat = false;  // `advertise` is set to an address that this host does not have
     // The UDP socket. `recent` counts the packets that it dropped or could not send.
     struct Socket {
         std::uint64_t requested_buffer = 0;  // the receive buffer, in bytes

@@ -301,6 +301,16 @@ TEST_CASE("diagnose: reports an advertised address that may be unreachable") {
     CHECK_THAT(only(facts).remedy, Contains("--advertise"));
 }
 
+TEST_CASE("diagnose: advises a restart if the interface has lost the bind address") {
+    Facts facts = healthy();
+    facts.bind = *Endpoint::parse("10.0.0.2:7946", 0);
+    facts.interface_without_bind = "eth1";
+    facts.recent.packets_unsent = 10;
+    CHECK(only(facts).finding == "this agent's address is gone");
+    CHECK_THAT(only(facts).evidence, Contains("10.0.0.2") && Contains("eth1"));
+    CHECK_THAT(only(facts).remedy, Contains("restart musterd"));
+}
+
 TEST_CASE("diagnose: reports a second voter set") {
     Facts facts = healthy();
     facts.other_clusters = {"a voter set led by n9 in term 4"};
