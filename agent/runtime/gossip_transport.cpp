@@ -82,12 +82,18 @@ void GossipTransport::close() {
 }
 
 void GossipTransport::send(const swim::Output& output) {
+    const net::AdvertiseAddress& address = discovery_.address();
     for (const swim::Datagram& datagram : output.datagrams) {
+        if (!address.may_contact(datagram.to))
+            continue;
         seal_.seal_packet(output.view(datagram), net::nonce_for(seal_), send_buffer_);
         udp_.send(datagram.to, send_buffer_);
     }
     for (const swim::StreamOpen& open : output.opens)
-        streams_.open(open);
+        if (address.may_contact(open.to))
+            streams_.open(open);
+        else
+            streams_.fail(open, "this host has only a link-local address, and waits for DHCP");
     for (const swim::StreamReply& reply : output.replies)
         streams_.reply(reply);
 }

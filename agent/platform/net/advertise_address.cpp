@@ -45,13 +45,13 @@ AdvertiseFacts AdvertiseAddress::facts() const {
     facts.configured = configured_;
     facts.has_remote_seeds = std::any_of(seeds_.begin(), seeds_.end(),
                                          [](const Endpoint& seed) { return !seed.is_loopback(); });
+    facts.remembered = remembered_;
+    facts.may_await = may_await_;
     if (!is_automatic())
         return facts;
     facts.prefer_ipv4 = prefer_ipv4_;
     facts.joined_at = joined_at_;
-    facts.remembered = remembered_;
     facts.seeds_pending = seeds_pending_;
-    facts.may_await = may_await_;
     facts.own = host_addresses();
     const std::vector<Endpoint> own = ips_of(facts.own);
     std::vector<Endpoint> targets = seeds_;
@@ -84,15 +84,25 @@ const AdvertiseChoice& AdvertiseAddress::restore(const Endpoint& previous, bool 
     return choice();
 }
 
-std::optional<AdvertiseChoice> AdvertiseAddress::refresh(
-    const std::optional<Endpoint>& answered_at) {
-    if (!is_automatic())
-        return std::nullopt;
+std::optional<AdvertiseChoice> AdvertiseAddress::refresh(const std::optional<Endpoint>& answered_at,
+                                                         TimePoint now) {
+    if (!is_automatic()) {
+        const bool ends_wait = is_awaited() && choose() && !is_awaited();
+        return ends_wait ? std::optional(choice()) : std::nullopt;
+    }
     AdvertiseFacts current = facts();
+    current.now = now;
     current.answered_at = answered_at;
     const bool has_changed = tracker_.update(current);
     members_to_ask_ = tracker_.members_to_ask(current);
     return has_changed ? std::optional(choice()) : std::nullopt;
+}
+
+bool AdvertiseAddress::may_contact(const Endpoint& peer) const {
+    if (!is_awaited())
+        return true;
+    const std::optional<Endpoint> source = bind_.is_wildcard() ? source_toward(peer) : bind_;
+    return !source || !is_link_local(*source);
 }
 
 void AdvertiseAddress::set_bind(const Endpoint& bind) {

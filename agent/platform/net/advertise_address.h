@@ -35,13 +35,18 @@ public:
     // Sets whether the previous run's address may be kept although the host does not have it yet.
     void set_may_await(bool may_await) { may_await_ = may_await; }
     bool is_awaited() const { return choice().reason == AdvertiseReason::Awaited; }
+    // Returns false if the address is awaited, and a message would reach `peer` from a link-local
+    // one. The peer would list this agent at an address where it cannot answer.
+    bool may_contact(const Endpoint& peer) const;
     // Chooses again. Returns the new choice, or nullopt if the address stays the same.
     // `answered_at` is the local address of a connection on which a peer has just answered or
     // joined. REQUIRES: choose() succeeded.
-    std::optional<AdvertiseChoice> refresh(const std::optional<Endpoint>& answered_at = {});
+    std::optional<AdvertiseChoice> refresh(const std::optional<Endpoint>& answered_at = {},
+                                           TimePoint now = {});
     // See AdvertiseTracker::members_to_ask(). The result is as of the last refresh().
     const std::vector<Endpoint>& members_to_ask() const { return members_to_ask_; }
-    // Returns true if the address is chosen automatically, so that refresh() can change it.
+    // Returns true if the address is chosen automatically. Otherwise refresh() changes it only
+    // to end a wait.
     bool is_automatic() const { return net::is_automatic(bind_, configured_); }
 
     // Call when the sockets have moved to another specific address. Chooses again.

@@ -65,11 +65,15 @@ bool HostAddress::contains(const Endpoint& address) const {
     return true;
 }
 
+bool is_link_local(const Endpoint& address) {
+    return address.is_ipv4() && address.plain().ip().starts_with("\xa9\xfe");
+}
+
 void classify(std::span<HostAddress> addresses) {
     for (HostAddress& address : addresses) {
         if (address.kind != HostAddress::Kind::Stable || address.ip.is_loopback())
             continue;
-        if (address.ip.is_ipv4() && address.ip.ip().starts_with("\xa9\xfe"))
+        if (is_link_local(address.ip))
             address.kind = HostAddress::Kind::LinkLocal;
         else if (is_container_device(address.device()))
             address.kind = HostAddress::Kind::Container;

@@ -33,6 +33,9 @@ struct HostAddress {
     bool contains(const Endpoint& address) const;
 };
 
+// Returns true for 169.254.0.0/16, where a host may take an address while DHCP does not answer.
+bool is_link_local(const Endpoint& address);
+
 // Sets the kinds that follow from the interfaces' names and the subnets. `addresses` must be in the
 // kernel's order, in which a subnet's primary IPv4 address comes first.
 void classify(std::span<HostAddress> addresses);

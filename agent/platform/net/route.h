@@ -11,6 +11,7 @@
 #include "agent/platform/net/host_address.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
+#include "swim/base/time.h"
 
 namespace muster::net {
 
@@ -43,6 +44,7 @@ struct AdvertiseFacts {
     bool has_contact = false;       // this run has received a message from a peer
     // The local address of a connection on which a peer has just answered or joined.
     std::optional<Endpoint> answered_at;
+    TimePoint now;
 };
 
 // Why an address was chosen, from the strongest reason to the weakest.
@@ -77,8 +79,9 @@ bool is_automatic(const Endpoint& bind, const std::optional<Endpoint>& configure
 Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts);
 
 // AdvertiseTracker decides when a running agent changes its advertised address:
-// - It returns to an address that it lost as soon as the host has that address again.
-// - It replaces a lost address with another one on the same interface or in the same subnet.
+// - It returns to an address that it gave up as soon as the host can use that address again.
+// - It replaces an address that is lost, or stays deprecated, with another one on the same
+//   interface or in the same subnet. A deprecated address still works, so the members can follow.
 // - It moves to another interface once a member has answered there, unless a route to a member
 //   still uses the current one. A host whose tunnel is down thus keeps its private address.
 //
@@ -100,7 +103,8 @@ public:
 
 private:
     bool is_known_to_members(const AdvertiseFacts& facts) const;
-    void replace_lost_address(const AdvertiseFacts& facts);
+    bool needs_replacement(const AdvertiseFacts& facts) const;
+    void replace_address(const AdvertiseFacts& facts);
     void follow_answer(const AdvertiseFacts& facts);
     void follow_routes(const AdvertiseFacts& facts);
     void move(const AdvertiseFacts& facts, AdvertiseChoice next);
@@ -108,6 +112,7 @@ private:
     AdvertiseChoice choice_;
     HostAddress link_;                   // the address's interface and subnet when it was last seen
     std::vector<AdvertiseChoice> lost_;  // the addresses to return to, oldest first
+    TimePoint deprecated_since_ = never;
 };
 
 // Returns a human-readable reason, such as "configured" or "the bind address".

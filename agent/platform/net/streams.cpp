@@ -331,6 +331,11 @@ void Streams::open(const swim::StreamOpen& request) {
                      request.kind, request.expects_reply);
 }
 
+void Streams::fail(const swim::StreamOpen& request, std::string error) {
+    ++impl_->counters.opened;
+    impl_->fail_later(request, std::move(error));
+}
+
 void Streams::reply(const swim::StreamReply& response) {
     const auto found = impl_->connections.find(response.id);
     if (found == impl_->connections.end())

@@ -80,6 +80,8 @@ public:
 
     // Opens an outbound stream. REQUIRES: !request.id.inbound, and the id is not in use.
     void open(const swim::StreamOpen& request);
+    // Reports `error` for an outbound stream without opening it. The handler is called later.
+    void fail(const swim::StreamOpen& request, std::string error);
     // Sends the reply, if it has any bytes, and closes the stream. Ignores a closed stream.
     void reply(const swim::StreamReply& response);
 

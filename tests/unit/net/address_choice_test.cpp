@@ -168,3 +168,20 @@ TEST_CASE("choose_advertise: a configured port applies to the automatic address"
     facts.bind = ip("10.0.0.2:7946");
     CHECK(net::choose_advertise(facts)->endpoint.to_string() == "10.0.0.2:17946");
 }
+
+TEST_CASE("choose_advertise: a member that has only a link-local address awaits its previous one") {
+    const auto [previous, may_await, awaits] = GENERATE(table<const char*, bool, bool>({
+        {"10.0.0.3", true, true},
+        {"10.0.0.3", false, false},
+        {"169.254.0.3", true, false},
+        {"127.0.0.1", true, false},
+    }));
+    net::AdvertiseFacts facts = host_with({{ip("169.254.0.9"), "eth0", 16}});
+    facts.bind = ip(GENERATE("[::]:7946", "169.254.0.9:7946"));
+    CAPTURE(previous, may_await, facts.bind.to_string());
+    facts.seed_routes = {{ip("10.0.0.1"), ip("169.254.0.9")}};
+    facts.remembered = ip(previous).mapped();
+    facts.may_await = may_await;
+    CHECK(chosen(facts) == (awaits ? previous : "169.254.0.9"));
+    CHECK((net::choose_advertise(facts)->reason == net::AdvertiseReason::Awaited) == awaits);
+}

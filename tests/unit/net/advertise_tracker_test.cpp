@@ -290,3 +290,127 @@ TEST_CASE("AdvertiseTracker: a lone host ends at its best address, whichever com
     host.add("fd05::3", "eth2");
     CHECK(host.update() == "10.0.0.3");
 }
+
+TEST_CASE("AdvertiseTracker: a link-local address does not end a member's wait for its lease") {
+    TunnelHost host;
+    host.remove("10.0.0.3");
+    host.remove("198.51.100.3");
+    host.members = host.seeds;
+    host.facts.remembered = parse_ip("10.0.0.3");
+    host.facts.may_await = true;
+    host.add("169.254.0.9", "eth0");  // with a default route
+    SECTION("but the lease does") {
+        CHECK(host.start() == "10.0.0.3");
+        CHECK(host.update() == "10.0.0.3");
+        host.add("10.0.0.9", "eth0");
+        CHECK(host.update() == "10.0.0.9");
+    }
+    SECTION("but is used after the wait, until the lease arrives") {
+        CHECK(host.start() == "10.0.0.3");
+        host.facts.may_await = false;
+        CHECK(host.update() == "169.254.0.9");
+        host.facts.has_contact = true;
+        host.add("10.0.0.3", "eth0");
+        CHECK(host.update() == "10.0.0.3");
+    }
+    SECTION("unless its previous address was link-local too") {
+        host.facts.remembered = parse_ip("169.254.0.3");
+        host.members = {parse_ip("169.254.0.1")};
+        host.seeds.clear();
+        CHECK(host.start() == "169.254.0.9");
+    }
+}
+
+namespace {
+
+// A member at 2001:db8:a::3, whose peer is in the same subnet.
+class Ipv6Host {
+public:
+    using Kind = net::HostAddress::Kind;
+    static constexpr const char* first = "2001:db8:a::3";
+
+    Ipv6Host() {
+        facts_.bind = parse_ip("[::]:7946");
+        facts_.has_members = facts_.has_contact = true;
+        set(first, Kind::Stable);
+        facts_.member_routes = {{parse_ip("2001:db8:a::1"), parse_ip(first)}};
+        tracker_.reset(facts_, *net::choose_advertise(facts_));
+    }
+
+    // A deprecated address is of the kind Temporary.
+    void set(const char* ip, Kind kind, const char* interface = "eth0") {
+        remove(ip);
+        facts_.own.push_back({parse_ip(ip), interface, 64, /*has_carrier=*/true, kind});
+    }
+    void remove(const char* ip) {
+        std::erase_if(facts_.own,
+                      [&](const net::HostAddress& own) { return own.ip == parse_ip(ip); });
+    }
+    // Updates the tracker once a second, and returns the advertised address.
+    std::string after(int seconds) {
+        for (int i = 0; i < seconds; ++i) {
+            facts_.now += std::chrono::seconds(1);
+            tracker_.update(facts_);
+        }
+        return tracker_.choice().endpoint.ip_text();
+    }
+
+private:
+    net::AdvertiseFacts facts_;
+    net::AdvertiseTracker tracker_;
+};
+
+}  // namespace
+
+TEST_CASE("AdvertiseTracker: leaves a deprecated address for the new prefix") {
+    using Kind = Ipv6Host::Kind;
+    Ipv6Host host;
+    host.set("fd00::3", Kind::Stable);
+    host.set("2001:db8:b::abcd", Kind::Temporary);
+    host.set("2001:db8:b::3", Kind::Stable);
+    CHECK(host.after(60) == Ipv6Host::first);
+    host.set(Ipv6Host::first, Kind::Temporary);
+    REQUIRE(host.after(15) == "2001:db8:b::3");
+    SECTION("and returns when it is preferred again") {
+        host.set(Ipv6Host::first, Kind::Stable);
+        CHECK(host.after(1) == Ipv6Host::first);
+    }
+    SECTION("and does not return while it is deprecated") {
+        host.set("2001:db8:b::3", Kind::Temporary);
+        CHECK(host.after(1) == "2001:db8:b::3");
+        CHECK(host.after(60) == "2001:db8:b::3");
+    }
+}
+
+TEST_CASE("AdvertiseTracker: ignores short deprecations, however many there are") {
+    using Kind = Ipv6Host::Kind;
+    Ipv6Host host;
+    host.set("2001:db8:b::3", Kind::Stable);
+    for (int i = 0; i < 5; ++i) {
+        host.set(Ipv6Host::first, Kind::Temporary);
+        CHECK(host.after(4) == Ipv6Host::first);
+        host.set(Ipv6Host::first, Kind::Stable);
+        CHECK(host.after(1) == Ipv6Host::first);
+    }
+}
+
+TEST_CASE("AdvertiseTracker: only a stable global address of its link succeeds a global one") {
+    using Kind = Ipv6Host::Kind;
+    const auto [ip, kind, interface] = GENERATE(table<const char*, Kind, const char*>({
+        {"2001:db8:b::abcd", Kind::Temporary, "eth0"},
+        {"2001:db8:b::80", Kind::Shared, "eth0"},
+        {"fd00::3", Kind::Stable, "eth0"},
+        {"10.0.0.3", Kind::Stable, "eth0"},
+        {"2001:db8:c::3", Kind::Stable, "eth1"},
+    }));
+    CAPTURE(ip);
+    Ipv6Host host;
+    host.set(ip, kind, interface);
+    host.set(Ipv6Host::first, Kind::Temporary);
+    CHECK(host.after(60) == Ipv6Host::first);
+    if (GENERATE(false, true))
+        host.remove(Ipv6Host::first);
+    CHECK(host.after(60) == Ipv6Host::first);
+    host.set("2001:db8:b::3", Kind::Stable);
+    CHECK(host.after(1) == "2001:db8:b::3");
+}
