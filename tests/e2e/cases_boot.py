@@ -275,3 +275,88 @@ def a_cloned_disk_is_detected_when_its_lease_arrives(run: Run) -> None:
     clone.wait_for_log("the data directory is a copy")
     holds_for(lambda: first.table()[original.name][:3] == (original.ip, PORT, "alive"), 3, "the original stays")
     check("member-leave" not in dict(calls(first, original)), "the clone announces no leave for the original")
+
+
+def fall_back_to_link_local(host: Host, ip: str) -> None:
+    """Configures the host as avahi-autoipd does while DHCP does not answer."""
+    host.run("ip", "-4", "addr", "flush", "dev", "eth0")
+    host.run("ip", "addr", "add", f"{ip}/16", "dev", "eth0", "scope", "link")
+    host.run("ip", "route", "add", "default", "dev", "eth0", "metric", "1002")
+
+
+@case(budget=90, needs="root")
+def peers_never_see_the_link_local_address_of_a_member_that_waits_for_its_lease(run: Run) -> None:
+    world, cluster = run.closing(World(3)), run.cluster()
+    world.hosts[0].run("ip", "route", "add", "169.254.0.0/16", "dev", "eth0")
+    first = add_agent(cluster, world.hosts[0]).start()
+    booters = {add_agent(cluster, host, *flags).start(first): host
+               for host, flags in zip(world.hosts[1:], ([], ["--interface=eth0"]))}
+    cluster.converge()
+    for number, (agent, host) in enumerate(booters.items()):
+        succeeds(agent, "tags", "set", "saved=yes")
+        agent.terminate()
+        wait_until(lambda: first.table()[agent.name][2] == "left", 20, f"{agent} leaving")
+        remove_addresses(host)
+        fall_back_to_link_local(host, f"169.254.7.{number + 1}")
+    for agent in booters:
+        check("waiting for the network" in findings(agent.start(first)), f"doctor reports the wait of {agent}")
+    holds_for(lambda: all(first.table()[agent.name][2] == "left" for agent in booters), 3, "no host joins yet")
+    for number, (agent, host) in enumerate(booters.items()):
+        agent.ip, agent.tags = f"{world.network}.{100 + number}", {"saved": "yes"}
+        grant_lease(host, agent.ip)
+    cluster.converge()
+    check("169.254." not in first.log(), lambda: f"{first} has seen a link-local address:\n{first.log_tail()}")
+
+
+@case(needs="root")
+def a_cluster_on_link_local_addresses_does_not_wait_for_a_lease(run: Run) -> None:
+    world, cluster = run.closing(World(3)), run.cluster()
+    for number, (host, flags) in enumerate(zip(world.hosts, ([], [], ["--interface=eth0"])), 1):
+        host.ip = f"169.254.7.{number}"
+        remove_addresses(host)
+        fall_back_to_link_local(host, host.ip)
+        add_agent(cluster, host, *flags).start("169.254.7.1")
+    cluster.converge()
+    for agent, host in zip(cluster.agents[1:], world.hosts[1:]):
+        succeeds(agent, "tags", "set", "saved=yes")
+        agent.terminate()
+        agent.ip = agent.ip.replace(".7.", ".8.")
+        fall_back_to_link_local(host, agent.ip)
+        wait_for_return(cluster, agent.start(cluster.agents[0]))
+
+
+@case(needs="root")
+def a_renamed_clone_that_boots_before_its_lease_announces_no_leave(run: Run) -> None:
+    world, cluster = run.closing(World(3)), run.cluster()
+    first, original = (add_agent(cluster, host) for host in world.hosts[:2])
+    original.start(first.start())
+    cluster.converge()
+    succeeds(original, "tags", "set", "saved=yes")
+    original.kill()
+    host = world.hosts[2]
+    clone = run.cluster().add("muster", "renamed", host=host, bind=ANY, data=True, profile="lan")
+    shutil.copytree(data_of(original), data_of(clone))
+    wait_for_return(cluster, original.start(first))
+    remove_addresses(host)
+    clone.start(first)
+    holds_for(lambda: clone.running, 4, "the clone keeps running while its first pings are lost")
+    grant_lease(host, host.ip)
+    clone.wait_for_log("this data directory is a copy")
+    wait_for_join_call(first, clone, clone.ip)
+    holds_for(lambda: "member-leave" not in dict(calls(first, original)), 4, "the original is not reported as left")
+
+
+@case(needs="root")
+def a_tentative_ipv6_address_is_not_advertised(run: Run) -> None:
+    world, cluster = run.closing(World(1)), run.cluster()
+    host = world.hosts[0]
+    remove_addresses(host)
+    # Duplicate address detection cannot run without a carrier.
+    world.switch.run("ip", "link", "set", "port1", "down")
+    wait_until(lambda: "NO-CARRIER" in host.run("ip", "link", "show", "eth0"), 10, "the loss of the carrier")
+    host.run("ip", "-batch", "-", stdin=f"link set eth0 down\nlink set eth0 up\naddr add {host.ipv6}/64 dev eth0\n")
+    agent = add_agent(cluster, host).start()
+    check("tentative" in host.run("ip", "addr", "show", "eth0"), "the address is tentative")
+    check_equal(agent.table()[agent.name][0], "127.0.0.1", "the advertised address")
+    world.switch.run("ip", "link", "set", "port1", "up")
+    wait_for_join_call(agent, agent, host.ipv6)

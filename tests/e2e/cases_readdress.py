@@ -1,6 +1,6 @@
 """A host loses an address, or gets another one, while its agent runs."""
 from harness.cases import case
-from harness.waiting import check, check_equal, wait_until
+from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
 
 PUBLIC = "198.51.100.3"
@@ -115,3 +115,49 @@ def a_host_moves_to_an_interface_on_which_members_answer_and_returns(run):
     tunnel(host, "add")
     agent.ip = host.ip
     cluster.converge(deadline=60)
+
+
+@case(budget=120, needs="root")
+def an_ipv6_cluster_follows_a_new_prefix_but_not_a_short_deprecation(run):
+    world, cluster = run.closing(World(3)), run.cluster()
+
+    def set_prefix(prefix, lifetime):
+        for number, host in enumerate(world.hosts, 1):
+            host.run("ip", "addr", "replace", f"{prefix}::{number}/64", "dev", "eth0", "nodad",
+                     "preferred_lft", lifetime)
+
+    set_prefix("2001:db8:a", "forever")     # beside the unique local address of each host
+    for number, host in enumerate(world.hosts, 1):
+        host.run("ip", "-4", "addr", "flush", "dev", "eth0")
+        cluster.add("muster", namespace=host.namespace, ip=f"2001:db8:a::{number}", bind="", profile="lan")
+    for agent in cluster.agents:
+        agent.start(*(other for other in cluster.agents if other is not agent))
+    cluster.converge()
+    set_prefix("2001:db8:b", "forever")
+    for lifetime, seconds in (("0", 4), ("forever", 2)):
+        set_prefix("2001:db8:a", lifetime)
+        holds_for(lambda: not any(MOVED in agent.log() for agent in cluster.agents), seconds, "no agent moves")
+    set_prefix("2001:db8:a", "0")
+    for agent in cluster.agents:
+        agent.ip = agent.ip.replace(":a:", ":b:")
+    cluster.converge(deadline=60)
+    for number, host in enumerate(world.hosts, 1):
+        host.run("ip", "addr", "del", f"2001:db8:a::{number}/64", "dev", "eth0")
+    check_equal(cluster.agents[0].cli("reachability").returncode, 0, "the exit code of the reachability test")
+
+
+@case(budget=120, needs="root")
+def an_agent_on_an_interface_follows_its_lease_but_not_to_a_second_subnet(run):
+    world, cluster = run.closing(World(2)), run.cluster()
+    host = world.hosts[1]
+    host.run("ip", "addr", "add", "10.88.0.2/24", "dev", "eth0")
+    _, agent = cluster.form("muster", "muster", hosts=world.hosts, bind="", extra=["--interface=eth0"])
+    check("address is gone" not in agent.cli("doctor").stdout, "doctor reports no lost address")
+    tunnel(host, "del")
+    holds_for(lambda: MOVED not in agent.log(), 3, f"{agent} stays off the second subnet")
+    report = agent.cli("doctor").stdout
+    check("address is gone" in report and "restart" in report, f"doctor reports the lost address: {report}")
+    agent.ip = host.ip = f"{world.network}.99"
+    tunnel(host, "add")
+    cluster.converge(deadline=60)
+    check("address is gone" not in agent.cli("doctor").stdout, "the finding ends with the move")
