@@ -79,7 +79,7 @@ struct DeadLetter {
     std::string why;
     Bytes output;                           // kept only for the newest max_outputs dead letters
     std::int64_t at_ns = 0;                 // when it became a dead letter
-    std::optional<Kind> overtaken_by = {};  // see overtaker_of()
+    std::optional<Kind> overtaken_by = {};  // the latest change that overtakes() it
 };
 inline constexpr std::size_t max_dead_letters = 1000;  // per hook; the oldest are deleted
 inline constexpr std::size_t max_outputs = 100;        // outputs take most of the space

@@ -10,7 +10,16 @@ constexpr KindBits presence_kinds =
     bit_of(Kind::MemberJoin) | bit_of(Kind::MemberLeave) | bit_of(Kind::MemberFailed);
 constexpr KindBits suspicion_kinds = bit_of(Kind::MemberSuspect) | bit_of(Kind::MemberCleared);
 
-// Returns the changes that replace one of this kind.
+bool follows(const Change& later, const Change& earlier, const Related& related) {
+    const bool is_same_instance =
+        later.payload == earlier.payload && later.endpoint.plain() == earlier.endpoint.plain();
+    return later.seq > earlier.seq && (related.kinds & bit_of(later.kind)) != 0 &&
+           (!related.has_same_subject || later.subject == earlier.subject) &&
+           (!is_service_event(earlier.kind) || is_same_instance);
+}
+
+}  // namespace
+
 Related overtaking(Kind kind) {
     const auto about_cluster = [](auto... kinds) { return Related{(bit_of(kinds) | ...), false}; };
     switch (kind) {
@@ -41,20 +50,6 @@ Related overtaking(Kind kind) {
     }
 }
 
-bool follows(const Change& later, const Change& earlier, const Related& related) {
-    const bool is_same_instance =
-        later.payload == earlier.payload && later.endpoint.plain() == earlier.endpoint.plain();
-    return later.seq > earlier.seq && (related.kinds & bit_of(later.kind)) != 0 &&
-           (!related.has_same_subject || later.subject == earlier.subject) &&
-           (!is_service_event(earlier.kind) || is_same_instance);
-}
-
-bool overtakes(const Change& later, const Change& earlier) {
-    return follows(later, earlier, overtaking(earlier.kind));
-}
-
-}  // namespace
-
 Related related_to(Kind letter) {
     if (is_member_event(letter)) {
         return {presence_kinds | suspicion_kinds | bit_of(Kind::MemberUpdate) |
@@ -64,10 +59,8 @@ Related related_to(Kind letter) {
     return overtaking(ends_leadership ? Kind::LeaderAcquired : letter);
 }
 
-const Change* overtaker_of(const Change& letter, const std::vector<Change>& later) {
-    const auto found = std::find_if(later.rbegin(), later.rend(),
-                                    [&](const Change& each) { return overtakes(each, letter); });
-    return found == later.rend() ? nullptr : &*found;
+bool overtakes(const Change& later, const Change& earlier) {
+    return follows(later, earlier, overtaking(earlier.kind));
 }
 
 std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector<Change>& later,

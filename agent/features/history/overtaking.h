@@ -1,6 +1,4 @@
 // Decides whether a dead letter is out of date, and what must follow its replay. Pure.
-//
-// In both functions, `later` has changes in ascending order. Unrelated and older ones are ignored.
 #pragma once
 
 #include <cstdint>
@@ -11,19 +9,24 @@
 
 namespace muster::history {
 
-// The changes that can bear on a letter.
+// Selects changes by their kind, and by whether they have a letter's subject.
 struct Related {
     KindBits kinds = 0;
     bool has_same_subject = true;
 };
+// Returns the changes that can replace one of this kind. They include the kind itself, unless
+// nothing can.
+Related overtaking(Kind kind);
+// Returns the changes that can bear on the replay of a letter.
 Related related_to(Kind letter);
 
-// Returns the latest change that replaces what `letter` says, or null. The hook need not select it:
-// a join overtakes the page for a failure.
-const Change* overtaker_of(const Change& letter, const std::vector<Change>& later);
+// Returns true if `later` replaces what `earlier` says. The hook need not select it: a join
+// overtakes the page for a failure.
+bool overtakes(const Change& later, const Change& earlier);
 
 // Returns the changes to deliver again after `letter`, so that the hook ends as if it had run in
-// time. User events are never repeated, because each is a job of its own.
+// time. User events are never repeated, because each is a job of its own. `later` has changes in
+// ascending order. Unrelated and older ones are ignored.
 std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector<Change>& later,
                                          const HookRoute& hook);
 

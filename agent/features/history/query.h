@@ -22,8 +22,10 @@ struct Query {
     // Set by watchers, which are notified of every write. The query does not force a flush of
     // buffered changes.
     bool is_watch = false;
-    bool newest = false;             // if more than `limit` changes match, return the last ones
-    bool latest_job_events = false;  // only the last claim and the last skip of each job
+    bool newest = false;  // if more than `limit` changes match, return the last ones
+    // Ignores the other fields, and returns the last claim and the last skip of each job. If there
+    // are more than max_page_size, it returns the newest.
+    bool latest_job_events = false;
 };
 
 struct Page {

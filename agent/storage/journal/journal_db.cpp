@@ -8,9 +8,11 @@
 
 #include "agent/features/history/explain.h"
 #include "agent/storage/journal/call_log_rows.h"
+#include "agent/storage/journal/job_event_cache.h"
 #include "agent/storage/journal/journal_rows.h"
 #include "agent/storage/journal/journal_schema.h"
 #include "agent/storage/journal/outbox_rows.h"
+#include "agent/storage/journal/overtaker_cache.h"
 #include "agent/storage/store/marker.h"
 
 namespace muster::journal {
@@ -21,6 +23,8 @@ using store::DbFault;
 struct JournalDb::Connection {
     Database db;
     Counters counters;
+    OvertakerCache overtakers;
+    JobEventCache job_events;
     bool syncs = false;
     std::uint64_t since_retention_check = retention_check_interval;  // counts changes
     std::int64_t retention_checked_ns = 0;
@@ -285,14 +289,20 @@ Result<history::Page> JournalDb::read(const history::Query& query) {
     page.oldest_under_id = std::max(retained->oldest, connection_->counters.id_first_seq);
     page.oldest = retained->oldest;
     page.newest = retained->newest;
+    if (query.latest_job_events) {
+        if (!connection_->job_events.read(connection_->db, *retained, page.changes))
+            return io_error("read", path_, connection_->db.fault());
+        page.next = retained->newest + 1;
+        sqlite3_db_release_memory(connection_->db.get());
+        return page;
+    }
     std::uint64_t from = std::max<std::uint64_t>(query.from, retained->oldest);
     if (query.since_ns && *query.since_ns != std::numeric_limits<std::int64_t>::min())
         from = std::max(from, last_seq_at(connection_->db, *retained, *query.since_ns - 1) + 1);
     const std::uint64_t limit = std::clamp<std::uint64_t>(query.limit, 1, history::max_page_size);
     const std::uint64_t first = std::min(from, retained->newest + 1);
-    const std::optional<RowsRead> rows = read_changes(
-        connection_->db, {first, limit, query.member, query.newest, query.latest_job_events},
-        page.changes);
+    const std::optional<RowsRead> rows =
+        read_changes(connection_->db, {first, limit, query.member, query.newest}, page.changes);
     if (!rows)
         return io_error("read", path_, connection_->db.fault());
     page.more = !query.newest && rows->count == limit && rows->last < retained->newest;
@@ -352,8 +362,15 @@ Result<std::vector<history::Delivery>> JournalDb::waiting() {
 }
 
 Result<std::vector<history::DeadLetter>> JournalDb::dead(const std::string& hook) {
-    return read_all<history::DeadLetter>(
-        [&](auto& rows) { return read_dead(connection_->db, hook, rows); });
+    return read_all<history::DeadLetter>([&](auto& rows) {
+        Connection& c = *connection_;
+        const std::uint64_t newest = c.counters.next - 1;
+        if (!read_dead(c.db, hook, rows) || !c.overtakers.mark(c.db, newest, rows))
+            return false;
+        if (hook.empty())
+            c.overtakers.drop_unused(newest);
+        return true;
+    });
 }
 
 Result<std::vector<history::Overflow>> JournalDb::overflows() {

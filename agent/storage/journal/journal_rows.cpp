@@ -422,22 +422,12 @@ std::optional<RowsRead> read_changes(Database& db, const ChangeFilter& filter,
     const bool all = filter.member.empty();
     std::string sql = "SELECT " CHANGE_COLUMNS " FROM changes WHERE seq >= ?1";
     sql += all ? "" : " AND subject = ?3";
-    // The plus sign makes SQLite scan the table in order, which is faster than through the index.
-    if (filter.latest_job_events) {
-        sql +=
-            " AND seq IN (SELECT max(seq) FROM changes WHERE kind IN (?4, ?5) GROUP BY +subject, "
-            "kind)";
-    }
     sql += filter.newest ? " ORDER BY seq DESC LIMIT ?2" : " ORDER BY seq LIMIT ?2";
     Statement row(db.get(), sql.c_str());
     const std::size_t before = out.size();
     row.bind(1, to_column(filter.from)).bind(2, to_column(filter.limit));
     if (!all)
         row.bind(3, filter.member);
-    if (filter.latest_job_events) {
-        row.bind(4, static_cast<std::int64_t>(history::Kind::JobClaimed));
-        row.bind(5, static_cast<std::int64_t>(history::Kind::JobSkipped));
-    }
     RowsRead rows;
     while (row.step()) {
         ++rows.count;
@@ -451,9 +441,9 @@ std::optional<RowsRead> read_changes(Database& db, const ChangeFilter& filter,
 }
 
 bool read_by_seq(Database& db, const std::vector<std::uint64_t>& seqs, std::vector<Change>& out) {
-    Statement row(db.get(), "SELECT " CHANGE_COLUMNS
-                            " FROM changes WHERE seq = ?1"
-                            " UNION ALL SELECT " CHANGE_COLUMNS " FROM held WHERE seq = ?1");
+    Statement row(db, "SELECT " CHANGE_COLUMNS
+                      " FROM changes WHERE seq = ?1"
+                      " UNION ALL SELECT " CHANGE_COLUMNS " FROM held WHERE seq = ?1");
     for (const std::uint64_t seq : seqs) {
         if (row.bind(1, to_column(seq)).step()) {
             if (std::optional<Change> change = change_from(row))

@@ -49,9 +49,8 @@ bool read_extent(store::Database& db, std::uint64_t next, history::Extent& exten
 struct ChangeFilter {
     std::uint64_t from = 1;
     std::uint64_t limit = 1;
-    BytesView member;                // empty for all members
-    bool newest = false;             // if more than `limit` match, return the last ones
-    bool latest_job_events = false;  // see history::Query
+    BytesView member;     // empty for all members
+    bool newest = false;  // if more than `limit` match, return the last ones
 };
 // Covers all rows read, including skipped ones whose kind only a newer musterd knows.
 struct RowsRead {

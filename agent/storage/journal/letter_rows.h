@@ -1,5 +1,8 @@
-// LetterReader reads a dead letter's change, and the later ones that may have overtaken it
+// LetterReader reads a dead letter's change, and the later ones that its replay may have to repeat
 // (agent/features/history/overtaking.h). Internal to agent/storage/journal.
+//
+// A hook's filter may select any of the subject's earlier tags, so this reads the subject's whole
+// history. Use it only for a replay.
 #pragma once
 
 #include <cstdint>

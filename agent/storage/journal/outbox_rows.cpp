@@ -23,10 +23,10 @@ constexpr char insert_delivery[] =
     " VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
 #define DELIVERY_COLUMNS "seq, hook, kind, subject, event, attempts"
 // Selects each ring's last change in a table. The next change is compared with it, however old it
-// is.
+// is. Without the plus sign, SQLite would scan the index of the whole history to avoid a sort.
 static_assert(static_cast<int>(history::Kind::Ring) == 16);
 #define LAST_OF_RINGS(table, condition) \
-    "SELECT max(seq) FROM " table " WHERE kind = 16" condition " GROUP BY subject"
+    "SELECT max(seq) FROM " table " WHERE kind = 16" condition " GROUP BY +subject"
 // Selects the last change of each kind about a member that has a dead letter, and about each of its
 // instances. A letter can outlive the history, and must still be known as overtaken.
 static_assert(static_cast<int>(history::Kind::MemberJoin) == 2 &&
@@ -387,7 +387,6 @@ bool read_dead(Database& db, const std::string& hook, std::vector<history::DeadL
                             ", at, status, why, output FROM dead"
                             " WHERE ?1 = x'' OR hook = ?1 ORDER BY seq, hook");
     row.bind(1, hook);
-    LetterReader reader(db);
     while (row.step()) {
         std::optional<history::Delivery> delivery = delivery_from(row);
         if (!delivery)
@@ -398,11 +397,6 @@ bool read_dead(Database& db, const std::string& hook, std::vector<history::DeadL
         letter.status = static_cast<int>(row.number(7));
         letter.why = row.bytes(8);
         letter.output = row.bytes(9);
-        std::optional<LetterReader::Letter> stored;
-        if (!reader.read(letter.delivery.seq, stored))
-            return false;
-        if (const Change* later = stored ? overtaker_of(stored->change, *stored->related) : nullptr)
-            letter.overtaken_by = later->kind;
         out.push_back(std::move(letter));
     }
     return !row.failed();

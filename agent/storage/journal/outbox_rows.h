@@ -76,6 +76,7 @@ bool hold_needed(store::Database& db, std::uint64_t last);
 
 // These append rows in sequence order, skipping rows of an unknown kind.
 bool read_waiting(store::Database& db, std::vector<history::Delivery>& out);
+// Leaves DeadLetter::overtaken_by to the OvertakerCache.
 bool read_dead(store::Database& db, const std::string& hook, std::vector<history::DeadLetter>& out);
 
 }  // namespace muster::journal

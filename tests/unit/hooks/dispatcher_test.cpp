@@ -10,6 +10,7 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <iterator>
 #include <string>
 #include <vector>
@@ -520,6 +521,41 @@ TEST_CASE("Dispatcher: a missing program is a failure with a clear error") {
     world.rest();
     CHECK(world.dead().front().status == 127);
     CHECK(world.dead().front().output.find("/no/such/program") != std::string::npos);
+}
+
+TEST_CASE("Dispatcher: the status counts overtaken letters without waiting for the disk") {
+    const TempDir directory;
+    Spec spec = shell_hook("h", "member-failed", "exit 1");
+    spec.retries = 0;
+    HookWorld world(directory.path, {spec});
+    world.publish(failed("x"));
+    world.publish(failed("y"));
+    world.until([&] { return world.status().dead == 2; });
+    CHECK(world.status().overtaken == 0);
+    world.publish(joined("x"));
+    world.until([&] {
+        world.pass(100ms);
+        return world.status().overtaken == 1;
+    });
+    world.rest();
+
+    // The journal's thread matches each change, and so hangs in the next write.
+    std::promise<void> disk;
+    const auto hang = [answers = disk.get_future().share()](const Change&) {
+        answers.wait();
+        return false;
+    };
+    world.journaling->set_routes(
+        std::make_shared<history::HookRoutes>(1, history::HookRoute{"h", 100, hang}));
+    world.publish(joined("y"));
+    world.pass(5s);
+    CHECK(world.status().dead == 2);
+    CHECK(world.status().overtaken == 1);
+    disk.set_value();
+    world.until([&] {
+        world.pass(100ms);
+        return world.status().overtaken == 2;
+    });
 }
 
 }  // namespace

@@ -2,6 +2,7 @@ muster_test(journal_tests
     crash_test.cpp
     data_loss_test.cpp
     deferral_test.cpp
+    history_cost_test.cpp
     journal_db_test.cpp
     journal_outbox_test.cpp
     journal_test.cpp

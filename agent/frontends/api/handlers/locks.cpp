@@ -76,7 +76,6 @@ void list_jobs(Backend& backend, NoBody, const Call<JobsReply>& call) {
         if (std::none_of(reply.jobs.begin(), reply.jobs.end(), lacks_member))
             return call.reply(JobsReply::of(reply.jobs));
         history::Query query;
-        query.newest = true;
         query.latest_job_events = true;
         const auto add_names = [call, jobs = reply.jobs](const Result<history::Page>& page) {
             call.reply(page ? named_jobs(jobs, page->changes) : JobsReply::of(jobs));
