@@ -4,6 +4,7 @@ from pathlib import Path
 from cases_leader import asked, host_of, leader_of, voters_of
 from cases_story import findings, finds
 from harness.cases import case
+from harness.journal import warned
 from harness.machine import Clock, Disk, Syncs
 from harness.waiting import check, check_equal, holds_for, wait_until
 
@@ -191,3 +192,17 @@ def doctor_on_a_replacement_reports_the_wait_for_its_name_until_it_is_accepted(r
     wait_until(lambda: not finds(new, "have not accepted this agent"), 30, "the end of the finding", every=0.5)
     check_equal(finds(new, "this agent's name"), [], "name conflicts")
     check("rename one" not in new.cli("explain", old.name).stdout, "explain no longer advises renaming")
+
+
+@case(budget=60, needs="root")
+def a_lack_of_inodes_is_named_only_on_a_disk_that_counts_them(run):
+    cluster = run.cluster()
+    # The directory and the lock take two inodes. Without a limit, tmpfs reports a total of 0.
+    for options, lacks_inodes in (("nr_inodes=2", True), ("nr_inodes=0,ro", False)):
+        agent = cluster.add("muster")
+        disk = run.closing(Disk(agent))
+        Path(disk.directory, "lock").touch()
+        disk.remount(options)
+        agent.start()
+        warning = wait_until(lambda a=agent: warned(a), 20, "a warning about the journal")[0]
+        check_equal("no free inodes" in warning, lacks_inodes, f"the cause with {options}: {warning}")

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -44,6 +45,14 @@ void disable_preallocation() {
                              sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0) == SQLITE_OK &&
                              sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0) == SQLITE_OK;
     static_cast<void>(once);  // fails if SQLite is already initialized, which only costs memory
+}
+
+// Returns true if no file can be created beside `path`. A file system that has no fixed number of
+// inodes, such as Btrfs, reports a total of zero.
+bool lacks_inodes(const std::string& path) {
+    const std::string parent = path.substr(0, path.rfind('/') + 1) + ".";
+    struct statvfs disk{};
+    return ::statvfs(parent.c_str(), &disk) == 0 && disk.f_files > 0 && disk.f_favail == 0;
 }
 
 }  // namespace
@@ -144,6 +153,7 @@ void Database::Close::operator()(sqlite3* db) const {
 
 std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
     disable_preallocation();
+    path_ = path;
     sqlite3* opened = nullptr;
     std::string name = path;
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
@@ -212,10 +222,13 @@ DbFault Database::fault() const {
     if (is_success(code))
         return {DbFault::Kind::Damaged, "it contains invalid data"};
     DbFault fault{kind_of(code), sqlite3_errmsg(db_.get())};
-    if (const int error = sqlite3_system_errno(db_.get());
-        error != 0 && fault.kind == DbFault::Kind::Disk) {
-        fault.text += " (" + std::generic_category().message(error) + ")";
-    }
+    const int error = sqlite3_system_errno(db_.get());
+    if (error == 0 || fault.kind != DbFault::Kind::Disk)
+        return fault;
+    // If SQLite cannot create a file, it tries to read it, and reports only that second error.
+    fault.text += error == ENOENT && lacks_inodes(path_)
+                      ? " (the disk has no free inodes: see df -i)"
+                      : " (" + std::generic_category().message(error) + ")";
     return fault;
 }
 

@@ -96,6 +96,7 @@ private:
         void operator()(sqlite3* db) const;
     };
     friend class Statement;
+    std::string path_;
     std::unique_ptr<sqlite3, Close> db_;
     std::vector<std::unique_ptr<sqlite3_stmt, Statement::Release>> cached_;  // idle statements
 };

@@ -22,6 +22,9 @@ class Disk:
             while ballast.write(b"x" * 4096):
                 pass
 
+    def remount(self, options):
+        subprocess.run(["mount", "-o", f"remount,{options}", self.directory], check=True)
+
     def free(self):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self.ballast)
