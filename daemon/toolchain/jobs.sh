@@ -55,14 +55,17 @@ core_bounds() {
 
 # Prints the MiB that are left on the host and under each memory limit. Cached files count as free.
 memory_bounds() {
-    local folder file key limit used
+    local folder file keys key limit used
     limit=$(value "$root/proc/meminfo" MemAvailable:)
     ! is_number "$limit" || echo $((limit >> 10))
     cgroups memory | while read -r folder; do
         for file in max high limit_in_bytes; do
             limit=$(value "$folder/memory.$file")
             is_number "$limit" || continue
-            for key in anon total_rss shmem; do
+            # Version 1 also has a shmem, but that leaves out the cgroups below.
+            keys=(anon shmem)
+            [ "$file" != limit_in_bytes ] || keys=(total_rss total_shmem)
+            for key in "${keys[@]}"; do
                 used=$(value "$folder/memory.stat" "$key")
                 limit=$((limit - ${used:-0}))
             done

@@ -61,6 +61,14 @@ class Jobs(ScriptTest):
         self.set_cgroup("cpu/cpu.cfs_period_us", 100000)
         self.assertEqual(self.jobs(), (0, "1\n"))
 
+    def test_version_1_counts_the_shared_memory_of_all_descendants_once(self) -> None:
+        self.write("proc/self/cgroup", "4:memory:/a\n")
+        self.set_cgroup("memory/memory.limit_in_bytes", 8 * GIB)
+        for own, total, jobs in ((0, 0, 4), (0, 4, 2), (4, 4, 2)):
+            self.set_cgroup("memory/memory.stat",
+                            f"shmem {own * GIB}\ntotal_cache {7 * GIB}\ntotal_rss 0\ntotal_shmem {total * GIB}")
+            self.assertEqual(self.jobs(), (0, f"{jobs}\n"), (own, total))
+
     def test_the_users_level_always_wins(self) -> None:
         self.assertEqual(self.jobs(level="1"), (0, "1\n"))
         self.set_available(1)
