@@ -38,7 +38,7 @@ public:
             if (setting.option->key == "name")
                 continue;
             text += (text.empty() ? "" : ", ") + std::string(setting.option->key) + " = ";
-            if (setting.option->key == "environment" || setting.option->key == "headers") {
+            if (setting.option->value.is_secret) {
                 text += secret_text;
             } else if (setting.values.size() == 1 &&
                        setting.option->value.kind != ValueKind::List &&

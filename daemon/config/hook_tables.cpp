@@ -309,7 +309,7 @@ const std::vector<Option>& hook_options() {
          "format with `stdin`. Not allowed with queries."},
         {"hook",
          "environment",
-         {Pairs},
+         {.kind = Pairs, .is_secret = true},
          "A table of extra environment variables. Names must not start with `SERF_` or `MUSTER_`."},
         {"hook",
          "directory",

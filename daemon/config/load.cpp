@@ -7,6 +7,7 @@
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
+#include "agent/platform/format/secrets.h"
 #include "agent/platform/format/suggest.h"
 #include "agent/platform/format/typography.h"
 #include "agent/platform/net/host_port.h"
@@ -54,12 +55,21 @@ std::string variable_hint(const std::string& name, const std::vector<std::string
                                                      : "see `man muster.toml`";
 }
 
+// Returns the error about a file that cannot be read, if its path may be the secret that the file
+// should hold.
+Error without_path(const Error& error, const std::string& path) {
+    return Error{format::hide_secrets({path}, error.text) +
+                 " (give the path of a file, not the secret itself)"};
+}
+
 Result<std::string> read_token_file(const std::string& path, const Environment& environment) {
     if (path == standard_input)
         return Error{"must name a file, because a reload reads it again"};
     Result<std::string> text = environment.read_file(path);
-    if (!text)
-        return text;
+    if (!text) {
+        return path.find('/') == std::string::npos ? without_path(text.error(), path)
+                                                   : text.error();
+    }
     if (text->starts_with("\xef\xbb\xbf"))
         text->erase(0, 3);
     const std::string_view token = format::trim(*text);
@@ -383,6 +393,8 @@ private:
             return;
         Result<std::string> text =
             path == standard_input ? Error{"must name a file"} : environment_.read_file(path);
+        if (!text && hosts::read_identity(path))
+            text = without_path(text.error(), path);
         if (!text)
             return out_.errors.push_back("identity: " + text.error().text);
         const Result<hosts::Identity> identity = hosts::read_identity(*text);
@@ -414,6 +426,8 @@ private:
                 Result<swim::Keyring> keyring = (environment_.*reader)(path);
                 if (keyring)
                     out_.files_read.push_back(path);
+                else if (swim::Key::from_base64(path) || swim::read_keyring(path))
+                    keyring = without_path(keyring.error(), path);
                 return keyring;
             };
         }

@@ -43,7 +43,8 @@ struct OptionValue {
     SetDefault set_default = nullptr;  // if null, the default is the field's initializer
     bool keeps_commas = false;         // one string is a single element of this List
     bool takes_numbers = false;        // so is one integer
-    bool is_secret = false;            // its key is refused as the name of a tag or of meta
+    // Its value is never shown. At the top level, its key is refused as a tag's or meta's name.
+    bool is_secret = false;
 };
 
 // The sections of --help.

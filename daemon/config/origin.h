@@ -39,6 +39,7 @@ struct ConfigValue {
     const Option* option = nullptr;
     std::vector<std::string> values;
     Origin origin;
+    bool is_table = false;  // the names of its pairs were written as keys, not split from a text
 };
 
 // One [[ring]], [[hook]] or [[provide]] table. Its values refer to the options of that kind.

@@ -31,12 +31,14 @@ TableReader::TableReader(const ConfigTable& table, std::string_view kind, const 
 
 std::map<std::string, std::string> TableReader::pairs(std::string_view key, const char* example) {
     std::map<std::string, std::string> out;
-    const Values* const values = find(key);
-    for (const std::string& pair : values != nullptr ? *values : Values()) {
+    const ConfigValue* const setting = find_setting(key);
+    if (setting == nullptr)
+        return out;
+    for (const std::string& pair : setting->values) {
         const std::size_t equals = pair.find('=');
         if (equals == std::string::npos || equals == 0) {
             fail(key, std::string("must be a table such as ") + example +
-                          (key == "environment" || key == "headers"
+                          (setting->option->value.is_secret
                                ? ""
                                : ", got '" + format::printable(pair) + "'"));
         } else {
@@ -51,7 +53,8 @@ std::map<std::string, std::string> TableReader::read_environment() {
     for (const auto& [name, value] : variables) {
         const std::string prefix = "'" + format::printable(name) + "' ";
         if (!is_valid_variable_name(name)) {
-            fail("environment", prefix +
+            // In "TOKEN: c2VjcmV0==", the text before the '=' includes the value.
+            fail("environment", (find_setting("environment")->is_table ? prefix : "a name ") +
                                     "is not a valid variable name (use letters, digits and "
                                     "'_', and do not start with a digit)");
         } else if (hooks::is_reserved(name)) {
@@ -64,10 +67,8 @@ std::map<std::string, std::string> TableReader::read_environment() {
 }
 
 void TableReader::fail(std::string_view key, const std::string& text) {
-    const auto setting =
-        std::find_if(table_.values.begin(), table_.values.end(),
-                     [&](const ConfigValue& each) { return each.option->key == key; });
-    const Origin& origin = setting == table_.values.end() ? table_.origin : setting->origin;
+    const ConfigValue* const setting = find_setting(key);
+    const Origin& origin = setting == nullptr ? table_.origin : setting->origin;
     errors_.emplace_back(
         origin.line, fmt::format("{}:{}: {}: {}: {}", origin.file, origin.line, label_, key, text));
 }
@@ -79,11 +80,16 @@ void TableReader::append_errors(std::vector<std::string>& out) {
         out.push_back(std::move(text));
 }
 
-const TableReader::Values* TableReader::find(std::string_view key) const {
+const ConfigValue* TableReader::find_setting(std::string_view key) const {
     for (const ConfigValue& setting : table_.values)
         if (setting.option->key == key)
-            return &setting.values;
+            return &setting;
     return nullptr;
+}
+
+const TableReader::Values* TableReader::find(std::string_view key) const {
+    const ConfigValue* const setting = find_setting(key);
+    return setting == nullptr ? nullptr : &setting->values;
 }
 
 std::optional<std::uint64_t> TableReader::number_of(std::string_view key, std::uint64_t min,

@@ -72,6 +72,7 @@ protected:
     void read_duration(std::string_view key, Duration& target, Duration min, Duration max);
 
 private:
+    const ConfigValue* find_setting(std::string_view key) const;
     std::optional<std::uint64_t> number_of(std::string_view key, std::uint64_t min,
                                            std::uint64_t max);
 

@@ -48,6 +48,20 @@ const char* syntax_hint(std::string_view error, std::string_view text) {
     return "";
 }
 
+// Removes the input that toml++ quotes in `error`, because it may be a secret. Keys stay, and so
+// does a single character, which may be written as an escape.
+std::string without_quoted_value(std::string error) {
+    constexpr std::size_t absent = std::string::npos;
+    const std::size_t saw = error.find("saw '");
+    if (saw == absent && error.find(" 64 bits") == absent && error.find(" as a value") == absent)
+        return error;
+    const std::size_t begin = error.find('\'', saw == absent ? 0 : saw) + 1;
+    const std::size_t size = error.rfind('\'') - begin;
+    if (begin > 0 && size > 1 && error[begin] != '\\')
+        error.replace(begin, size, "...");
+    return error;
+}
+
 bool takes_list(ValueKind kind) {
     return kind == ValueKind::List || kind == ValueKind::Words || kind == ValueKind::Pairs ||
            kind == ValueKind::Command;
@@ -94,41 +108,49 @@ bool lacks_quotes(const BareValue& value) {
            value.text.find(" = ") == std::string_view::npos && !toml::parse("value = " + word);
 }
 
+// A command may have a secret among its arguments, and a secret may be written in place of the path
+// of its file.
+bool may_hold_secret(const Option& option) {
+    return option.value.is_secret || option.value.kind == ValueKind::Command ||
+           option.key == "identity" || option.key == "keyring" || option.key == "consul_token_file";
+}
+
 // Shows the right form of a value that lacks its quotes. It repeats the value only if that cannot
 // be a secret.
 std::string missing_quotes_error(const BareValue& value, const std::vector<Option>& options) {
-    const auto option = std::find_if(options.begin(), options.end(),
-                                     [&](const Option& each) { return each.key == value.key; });
-    const bool is_known = option != options.end();
+    // The key alone proves nothing, because a variable of `environment` can have an option's name.
+    const Option* const option =
+        value.is_in_inline_table ? nullptr : find_option(options, value.table, value.key);
+    const bool is_known = option != nullptr;
     const std::optional<bool> truth = format::parse_bool(value.text);
     if (is_known && option->value.kind == ValueKind::Switch && truth.has_value())
         return fmt::format("a boolean must be true or false (write {} = {})", value.key, *truth);
     if (is_known &&
         (option->value.kind == ValueKind::Switch ||
          (option->value.kind == ValueKind::Number && !format::parse_size(value.text)))) {
-        {
-            return fmt::format("{} must be {}", value.key, expected_type(option->value.kind));
-        }
+        return fmt::format("{} must be {}", value.key, expected_type(option->value.kind));
     }
     // The brackets may be those of an IPv6 address.
     if (value.is_in_list && std::count(value.text.begin(), value.text.end(), ':') < 2)
         return fmt::format(R"(text needs quotes (write {} = ["...", "..."]))", value.key);
-    const bool is_shown = is_known && !option->value.is_secret && !value.is_in_list &&
+    const bool is_shown = is_known && !may_hold_secret(*option) && !value.is_in_list &&
                           value.text.find_first_of("\"'\\?=") == std::string_view::npos;
     return fmt::format(R"(text needs quotes (write {} = "{}"))", value.key,
                        is_shown ? value.text : "...");
 }
 
-// Returns the likely cause of a syntax error on `line`, or an empty string.
-std::string typing_mistake(const TomlText& source, unsigned line,
+// Returns the likely cause of a syntax error at `position`, or an empty string.
+std::string typing_mistake(const TomlText& source, const toml::source_position& position,
                            const std::vector<Option>& options) {
+    const auto line = static_cast<unsigned>(position.line);
     if (line == source.line_of_unicode_space()) {
         return "the line has a no-break space or another invisible character, as text from a web "
                "page often does (type the line again)";
     }
     if (line == source.line_of_curly_quote())
         return R"(the line has curly quotes (type straight quotes: "..."))";
-    for (const BareValue& value : source.bare_values(line))
+    // What looks like a key after the error may be the rest of a secret.
+    for (const BareValue& value : source.bare_values(line, position.column))
         if (lacks_quotes(value))
             return missing_quotes_error(value, options);
     return {};
@@ -288,10 +310,13 @@ private:
                 return;
             }
             for (const auto& [key, value] : *node.as_table()) {
-                if (key.str().find('=') != std::string_view::npos) {
-                    return fail(line, option.full_key() + ": the name '" + std::string(key.str()) +
-                                          "' must not contain '='");
-                }
+                if (key.str().find('=') == std::string_view::npos)
+                    continue;
+                // Such a name probably includes its value.
+                const std::string name =
+                    option.value.is_secret ? "a name" : "the name '" + std::string(key.str()) + "'";
+                return fail(static_cast<unsigned>(key.source().begin.line),
+                            option.full_key() + ": " + name + " must not contain '='");
             }
         }
         if (option.value.kind == ValueKind::Command && node.as_string() != nullptr &&
@@ -320,7 +345,8 @@ private:
                 if (const std::string warning = format::pair_list_warning(pair); !warning.empty())
                     warn(line, "tag: " + warning);
         }
-        values_.push_back({&option, *std::move(values), {Source::File, name_, line}});
+        values_.push_back(
+            {&option, *std::move(values), {Source::File, name_, line}, node.is_table()});
     }
 
     // Reports the first non-scalar element of a valid list or table. Returns false if there is
@@ -471,11 +497,13 @@ FileValues read_toml(std::string_view text, const std::string& name,
     }
     const toml::parse_result parsed = toml::parse(source.ascii());
     if (!parsed) {
-        const std::string error = format::printable(parsed.error().description());
-        const auto line = static_cast<unsigned>(parsed.error().source().begin.line);
-        const std::string mistake = typing_mistake(source, line, options);
-        reader.fail(line, "invalid TOML: " +
-                              (mistake.empty() ? error + syntax_hint(error, text) : mistake));
+        const std::string error =
+            format::printable(without_quoted_value(std::string(parsed.error().description())));
+        const toml::source_position position = parsed.error().source().begin;
+        const std::string mistake = typing_mistake(source, position, options);
+        reader.fail(
+            static_cast<unsigned>(position.line),
+            "invalid TOML: " + (mistake.empty() ? error + syntax_hint(error, text) : mistake));
         return reader.take();
     }
     reader.read(parsed.table(), "");

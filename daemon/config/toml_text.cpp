@@ -132,16 +132,18 @@ TomlText::~TomlText() {
     swim::wipe(text_);
 }
 
-std::vector<BareValue> TomlText::bare_values(std::size_t line) const {
+std::vector<BareValue> TomlText::bare_values(std::size_t line, std::size_t column) const {
     const auto start_of = [this](std::size_t number) {
         return number - 1 < line_starts_.size() ? line_starts_[number - 1] : text_.size();
     };
     std::vector<BareValue> values;
     std::string brackets;  // the open lists and inline tables
+    std::string_view table;
     std::string_view key;
     std::size_t key_start = 0;
     bool expects_value = false;
-    for (std::size_t at = 0, size = 0; at < start_of(line + 1); at += size) {
+    const std::size_t end = std::min(start_of(line) + column, start_of(line + 1));
+    for (std::size_t at = 0, size = 0; at < end; at += size) {
         const std::string_view rest = ascii().substr(at);
         size = std::min(toml_token_size(rest), rest.size());
         const char c = rest[0];
@@ -153,6 +155,8 @@ std::vector<BareValue> TomlText::bare_values(std::size_t line) const {
                 brackets += c;
             expects_value = brackets.ends_with('[');
             key_start = at + 1;
+        } else if (c == '[' && brackets.empty()) {
+            table = format::trim(rest.substr(1, rest.find_first_of("]\n") - 1));
         } else if ((c == ']' || c == '}') && !brackets.empty()) {
             brackets.pop_back();
             expects_value = false;
@@ -161,8 +165,10 @@ std::vector<BareValue> TomlText::bare_values(std::size_t line) const {
         } else if (expects_value && c != '#' && octet(c) > ' ') {
             const std::string_view text =
                 rest.substr(0, rest.find_first_of(brackets.empty() ? "#\n" : "#\n,]}"));
-            if (at >= start_of(line))
-                values.push_back({key, format::trim(text), brackets.ends_with('[')});
+            if (at >= start_of(line)) {
+                values.push_back({table, key, format::trim(text), brackets.ends_with('['),
+                                  brackets.find('{') != std::string::npos});
+            }
             size = text.size();
             expects_value = false;
         }

@@ -13,9 +13,11 @@ inline constexpr std::size_t max_key_parts = 8;
 
 // A value that does not start with a quote or a bracket. It may be valid, like a number.
 struct BareValue {
+    std::string_view table;  // the name in the last [header], if there is one
     std::string_view key;
     std::string_view text;
     bool is_in_list = false;
+    bool is_in_inline_table = false;
 };
 
 class TomlText {
@@ -33,8 +35,8 @@ public:
     std::optional<unsigned> line_of_unicode_space() const { return unicode_space_; }
     // Returns the line of the first curly quote that takes the place of a straight one, or nullopt.
     std::optional<unsigned> line_of_curly_quote() const { return curly_quote_; }
-    // Returns the bare values on a line. They refer to ascii().
-    std::vector<BareValue> bare_values(std::size_t line) const;
+    // Returns the bare values that start on a line, up to this column. They refer to ascii().
+    std::vector<BareValue> bare_values(std::size_t line, std::size_t column) const;
     // Returns the unquoted value that starts at this position of ascii(). Both numbers start at 1.
     std::string_view token_at(std::size_t line, std::size_t column) const;
 

@@ -131,8 +131,8 @@ TEST_CASE("Hook tables: wrong types and unknown keys are rejected") {
         {"on = [[]]", "each element of hook.on must be a string, not a list"},
         {"environment = { PORT = [80] }", "hook.environment.PORT must be a string, not a list"},
         {"run = \"x -y\"", "hook.run: one string is not split into arguments"},
-        {"environment = { \"A=B\" = \"x\" }",
-         "hook.environment: the name 'A=B' must not contain '='"},
+        {"environment = { \"A=B\" = \"x\" }", "hook.environment: a name must not contain '='"},
+        {"tags = { \"A=B\" = \"x\" }", "hook.tags: the name 'A=B' must not contain '='"},
         {"tags = 1", "hook.tags must be a table of strings"},
         {"retrys = 3", "unknown key 'retrys' in [hook] (did you mean 'retries'?)"},
     }));

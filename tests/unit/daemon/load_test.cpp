@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <map>
 
+#include "agent/features/hosts/identity.h"
 #include "daemon/config/options.h"
 #include "tests/support/keys.h"
 
@@ -331,6 +332,76 @@ TEST_CASE("load: shows the right form of a value without straight quotes") {
         {"node = 'n2’", "curly quotes"},
     }));
     CHECK_THAT(with_file(file).errors(), Catch::Contains(advice));
+}
+
+TEST_CASE("load: no error repeats a part of a secret, however it is mistyped") {
+    const std::string hook = "[[hook]]\nname = 'h'\non = 'user'\nshell = ':'\n";
+    const std::string check = "[[provide]]\nname = 'web'\nport = 80\ncheck = 'http'\n";
+    // The secret takes the place of the percent sign. `label` and `bind` are also options.
+    const std::vector<std::string> places{"rpc_auth = %",
+                                          "rpc_auth = 'a'\nrpc_auth = %",
+                                          "encrypt_key = %",
+                                          "consul_token = %",
+                                          "consul_token_file = %",
+                                          "join_command = %",
+                                          "join_command = curl -u %",
+                                          "join_command = ['curl', %]",
+                                          hook + "environment = %",
+                                          hook + "environment = [%]",
+                                          hook + "environment = { label = % }",
+                                          hook + "environment = { A = 'a', bind = % }",
+                                          hook + "environment.label = %",
+                                          hook + "[hook.environment]\nlabel = %",
+                                          check + "headers = [%]",
+                                          check + "headers = { label = % }",
+                                          check + "[provide.headers]\nlabel = %"};
+    const std::vector<std::string> secrets{"zq77",           "tzq77",
+                                           "zq77 zq77",      "zq77==",
+                                           "'zq77",          "'zq'zq77=zq77",
+                                           "\"zq77\\zq77\"", "'A: zq77=='",
+                                           "'A=a, zq77!=b'", "{ 'A=zq77' = '' }",
+                                           "tzq77 = a",      "777777777777777777777777",
+                                           "7e7777 = a",     "0x77777777777777777 = a"};
+    for (const std::string& place : places) {
+        for (const std::string& secret : secrets) {
+            const std::string file = std::string(place).replace(place.find('%'), 1, secret);
+            CAPTURE(file);
+            const LoadedConfig loaded = with_file(file).load();
+            for (const auto* const messages : {&loaded.errors, &loaded.warnings})
+                for (const std::string& message : *messages)
+                    CHECK_THAT(message, !Catch::Contains("zq") && !Catch::Contains("77"));
+        }
+    }
+}
+
+TEST_CASE("load: a secret in place of the path of its file is not repeated, but a path is") {
+    const std::string key = "enE3N3pxNzd6cTc3enE3N3pxNzd6cTc3";
+    const std::string identity =
+        hosts::write_identity({"n1", *swim::Key::from_base64(key + "enE3N3pxNzc=")});
+    const auto [option, secret] = GENERATE_COPY(table<std::string, std::string>({
+        {"keyring", key},
+        {"keyring", "[\"" + key + "\"]"},
+        {"identity", identity},
+        {"consul_token_file", key},
+    }));
+    const std::string part = secret.substr(secret.size() / 2, 8);
+    CHECK_THAT(with_file(option + " = '" + secret + "'").errors(),
+               Catch::Contains("not the secret itself") && !Catch::Contains(part));
+    CHECK_THAT(with_file(option + " = " + secret).errors(), !Catch::Contains(part));
+    CHECK_THAT(with_file(option + " = '/etc/none'").errors(),
+               Catch::Contains("/etc/none") && !Catch::Contains("not the secret itself"));
+}
+
+TEST_CASE("load: a syntax error still names the key or the character at fault") {
+    const auto [file, text] = GENERATE(table<std::string, std::string>({
+        {"rpc_auth = 'a'\nrpc_auth = 'b'", "'rpc_auth"},
+        {"voter = true;", "saw ';'"},
+        {"node\n", "saw '\\n'"},
+        {"[[hook]]\nenvironment = { TOKEN = a }", R"(write TOKEN = "...")"},
+        {"[[hook]]\n[ swim ] # [a]\nprobe_interval = 5s", R"(write probe_interval = "5s")"},
+        {"tag = { a = 'b' }\nnode = n2", R"(write node = "n2")"},
+    }));
+    CHECK_THAT(with_file(file).errors(), Catch::Contains(text));
 }
 
 TEST_CASE("load: does not blame quotes for other syntax errors") {
