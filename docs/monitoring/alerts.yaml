@@ -25,19 +25,23 @@ groups:
           action: "Run `muster members --status failed` and `muster explain NAME`, which also says how to remove a host that is gone."
 
       - alert: MusterMembersMissing
-        # Members that left gracefully do not count as missing.
+        # Members that left gracefully do not count as missing. The peak is forgotten after an hour,
+        # so the last part keeps the alert firing while more members are failed than alive.
         expr: >-
           muster_members{status="alive"} < 0.5 * max_over_time(muster_members{status="alive"}[1h])
           and ignoring (status)
           muster_members{status="alive"} + ignoring (status)
           (muster_members{status="left"} - min_over_time(muster_members{status="left"}[1h]))
           < ignoring (status) 0.5 * max_over_time(muster_members{status="alive"}[1h])
+          or muster_members{status="alive"}
+          and ignoring (status) muster_members{status="alive"} < ignoring (status) muster_members{status="failed"}
+          and on (job, instance) ALERTS{alertname="MusterMembersMissing", alertstate="firing"}
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has lost more than half of its members"
-          description: "The agent sees {{ $value }} alive members, fewer than half of its peak in the last hour."
+          description: "The agent sees {{ $value }} alive members, fewer than half of its earlier peak."
           action: "If few agents report this, check their network. If all do, look for an outage or partition with `muster doctor`."
 
       - alert: MusterMemberFlapping
@@ -170,13 +174,27 @@ groups:
           action: "Run `muster hooks status` and fix the command. The hook resumes automatically."
 
       - alert: MusterHookDeadLetters
-        expr: sum by (job, instance, hook) (increase(muster_hook_events_total{fate=~"dead|lost"}[15m])) > 0
+        # The last value keeps the alert firing while the agent restarts. Agents before 0.5.2 lack the
+        # gauge, so their alert lasts 15 minutes.
+        expr: >-
+          max by (job, instance, hook) (last_over_time(muster_hook_dead_letters[15m])) > 0
+          or (sum by (job, instance, hook) (increase(muster_hook_events_total{fate="dead"}[15m])) > 0
+          unless on (job, instance, hook) last_over_time(muster_hook_dead_letters[15m]))
         labels:
           severity: warning
         annotations:
-          summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} did not handle {{ $value }} events"
-          description: "Events used up their retries or were dropped from a full queue."
+          summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} has {{ $value }} dead letters"
+          description: "Events used up their retries."
           action: "Run `muster hooks list --dead`, remove overtaken letters, fix the command, then run `muster hooks replay HOOK --all`."
+
+      - alert: MusterHookEventsLost
+        expr: sum by (job, instance, hook) (increase(muster_hook_events_total{fate="lost"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} lost {{ $value }} events"
+          description: "A full queue dropped events."
+          action: "Raise the hook's `concurrency` or `queue`."
 
       - alert: MusterHookLate
         expr: muster_hook_oldest_seconds > 300

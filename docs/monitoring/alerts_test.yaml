@@ -68,6 +68,39 @@ tests:
         eval_time: 31m
         exp_samples: []
 
+  - name: MusterMembersMissing lasts until the members return or are removed, and ignores gradual failures
+    interval: 1m
+    input_series:
+      - series: 'muster_members{job="muster", instance="returns", status="alive"}'
+        values: '10x4 4x65 10x5'
+      - series: 'muster_members{job="muster", instance="returns", status="failed"}'
+        values: '0x4 6x65 0x5'
+      - series: 'muster_members{job="muster", instance="returns", status="left"}'
+        values: '0x76'
+      - series: 'muster_members{job="muster", instance="removes", status="alive"}'
+        values: '10x4 4x71'
+      - series: 'muster_members{job="muster", instance="removes", status="failed"}'
+        values: '0x4 6x65 0x5'
+      - series: 'muster_members{job="muster", instance="removes", status="left"}'
+        values: '0x70 6x5'
+      - series: 'muster_members{job="muster", instance="replaces", status="alive"}'
+        values: '10x76'
+      - series: 'muster_members{job="muster", instance="replaces", status="failed"}'
+        values: '0+1x76'
+      - series: 'muster_members{job="muster", instance="replaces", status="left"}'
+        values: '0x76'
+    promql_expr_test:
+      - expr: &missing count by (alertname, instance) (ALERTS{alertname="MusterMembersMissing", alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - labels: '{alertname="MusterMembersMissing", instance="returns"}'
+            value: 1
+          - labels: '{alertname="MusterMembersMissing", instance="removes"}'
+            value: 1
+      - expr: *missing
+        eval_time: 72m
+        exp_samples: []
+
   - name: MusterMemberFlapping ignores a single flap
     interval: 1m
     input_series:
@@ -239,6 +272,58 @@ tests:
             value: 1
           - labels: '{alertname="MusterHookStopped", hook="page"}'
             value: 1
+
+  - name: MusterHookDeadLetters lasts while a letter exists, also during a restart, and no longer
+    interval: 1m
+    input_series:
+      - series: 'muster_hook_dead_letters{job="muster", instance="a", hook="kept"}'
+        values: '0x4 1x34 stale _x4 1x14 0x10'
+      - series: 'muster_hook_events_total{job="muster", instance="a", hook="kept", fate="dead"}'
+        values: '0x4 1x34 stale _x4 0x25'
+      - series: 'muster_hook_dead_letters{job="muster", instance="a", hook="replayed"}'
+        values: '0x4 1x2 0x60'
+      - series: 'muster_hook_events_total{job="muster", instance="a", hook="replayed", fate="dead"}'
+        values: '0x4 1x63'
+      - series: 'muster_hook_dead_letters{job="muster", instance="a", hook="unconfigured"}'
+        values: '0x4 1x2 stale'
+    promql_expr_test:
+      - expr: &hooks count by (alertname, hook) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: *hooks
+        eval_time: 9m
+        exp_samples:
+          - &kept
+            labels: '{alertname="MusterHookDeadLetters", hook="kept"}'
+            value: 1
+          - labels: '{alertname="MusterHookDeadLetters", hook="unconfigured"}'
+            value: 1
+      - expr: *hooks
+        eval_time: 43m
+        exp_samples: [*kept]
+      - expr: *hooks
+        eval_time: 59m
+        exp_samples: [*kept]
+      - expr: *hooks
+        eval_time: 61m
+        exp_samples: []
+
+  - name: MusterHookEventsLost fires for new losses only
+    interval: 1m
+    input_series:
+      - series: 'muster_hook_events_total{job="muster", instance="a", hook="slow", fate="lost"}'
+        values: '0x4 7x30'
+      - series: 'muster_hook_events_total{job="muster", instance="a", hook="page", fate="lost"}'
+        values: '7x35'
+    promql_expr_test:
+      - expr: *hooks
+        eval_time: 10m
+        exp_samples:
+          - labels: '{alertname="MusterHookEventsLost", hook="slow"}'
+            value: 1
+      - expr: *hooks
+        eval_time: 30m
+        exp_samples: []
 
   - name: storage alerts fire for an unwritable journal and lost changes
     interval: 1m

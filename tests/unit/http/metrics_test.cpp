@@ -141,6 +141,7 @@ TEST_CASE("metrics: the agent's statistics follow Prometheus's conventions") {
           R"(muster_writable{file="state"} 0)",
           R"(muster_hook_runs_total{hook="pa\"ge\n\\",outcome="done"} 4)",
           R"(muster_hook_events_total{hook="pa\"ge\n\\",fate="dead"} 3)",
+          R"(muster_hook_dead_letters{hook="pa\"ge\n\\"} 1)",
           R"(muster_hook_stopped{hook="pa\"ge\n\\"} 1)",
           R"(muster_hook_oldest_seconds{hook="pa\"ge\n\\"} 1.5)",
           R"(muster_queue_messages{queue="intents"} 1)"}) {

@@ -19,6 +19,10 @@ void add_hook_metrics(const MetricsInput& input, MetricsText& out) {
         out.sample(static_cast<double>(hook.lost), {{"hook", hook.name}, {"fate", "lost"}});
         out.sample(static_cast<double>(hook.skipped), {{"hook", hook.name}, {"fate", "skipped"}});
     }
+    out.family("muster_hook_dead_letters", Type::Gauge,
+               "Dead letters that have not been replayed or removed.");
+    for (const api::HookInfo& hook : input.hooks)
+        out.sample(static_cast<double>(hook.dead), {{"hook", hook.name}});
     out.family("muster_hook_waiting", Type::Gauge,
                "Events that are queued or running for the hook.");
     for (const api::HookInfo& hook : input.hooks)
