@@ -6,6 +6,11 @@ namespace muster::history {
 
 namespace {
 
+// The `number_before` of a leave or service-down whose member was only forgotten. These kinds have
+// no other use for that column. A new column or kind would change the journal's format and the
+// API's records, while older versions and clients read this row as an ordinary leave.
+constexpr std::uint64_t forgotten_mark = 1;
+
 // The leave has the recorded address and tags, because those are what a hook has to remove.
 Change implied_leave(const MemberEntry& before, Change change) {
     change.kind = Kind::MemberLeave;
@@ -52,13 +57,13 @@ std::vector<Change> member_rows(const MemberEntry* before, Change change) {
 void mark_if_forgotten(const Change& reap, Change& row) {
     if (reap.to == MemberState::None &&
         (reap.cause == cause_restart || reap.from == MemberState::Failed)) {
-        row.number_before = 1;
+        row.number_before = forgotten_mark;
     }
 }
 
 bool is_forgotten(const Change& row) {
     return (row.kind == Kind::MemberLeave || row.kind == Kind::ServiceDown) &&
-           row.number_before == 1;
+           row.number_before == forgotten_mark;
 }
 
 }  // namespace muster::history

@@ -48,10 +48,11 @@ private:
     std::size_t evict_at_ = min_retained;  // the size at which old entries are next looked for
 };
 
-// Entry::host has a note after the name if the call ended as a dead letter. Version 0.5.0 stores,
-// forwards and shows that note like any name.
+// Returns the Entry::host for a call that ended as a dead letter. See dead_letter_note.
 Bytes with_dead_letter_note(BytesView host);
-BytesView caller_of(const CallLog::Entry& entry);  // without the note
+// Returns the host that made the call. Compare this with a name, because Entry::host may have a
+// note.
+BytesView caller_of(const CallLog::Entry& entry);
 // Returns the end of a sentence for the operator, such as "was handled by n1".
 std::string outcome_text(const CallLog::Entry& entry);
 
