@@ -374,6 +374,41 @@ TEST_CASE("Coordinator: an event that arrives just before its sender rejoins is 
     CHECK(line.run_for(2s) == (rejoins ? Calls() : Calls{"b: user deploy"}));
 }
 
+Change about_host(Kind kind, MemberState to, const Bytes& name) {
+    Change change = about(kind, name);
+    change.to = to;
+    return change;
+}
+
+TEST_CASE("Coordinator: user events wait for lost hosts, but not for hosts that were removed") {
+    LineScript line(on_leader("user"), "abcd");
+    for (const char* const name : {"c", "d"}) {
+        line.see("a", about_host(Kind::MemberJoin, MemberState::Alive, name));
+        line.kill(name[0]);
+        line.see("a", about_host(Kind::MemberFailed, MemberState::Failed, name));
+    }
+    bool waits = true;
+    SECTION("they have failed") {}
+    SECTION("they have failed, and were reaped") {
+        for (const char* const name : {"c", "d"})
+            line.see("a", about_host(Kind::MemberReap, MemberState::None, name));
+    }
+    SECTION("they have failed, and a host outside the line has left") {
+        line.see("a", x_joins());
+        line.see("a", x_leaves());
+    }
+    SECTION("they were removed") {
+        for (const char* const name : {"c", "d"})
+            line.see("a", about_host(Kind::MemberLeave, MemberState::Left, name));
+        waits = GENERATE(false, true);
+        if (waits)
+            line.kill('b');  // which is half of the smaller line
+    }
+    line.see("a", deploy());
+    CHECK(line.run_for(500ms).empty() == waits);
+    CHECK(line.run_for(2s) == (waits ? Calls{"a: user deploy"} : Calls()));
+}
+
 TEST_CASE("Coordinator: a host outside the line corrects only its own calls") {
     Settled line;
     line.leader = "c";

@@ -43,9 +43,12 @@ void Coordinator::update(Timestamp now, const Conditions& conditions, Health hea
     const bool has_recovered = (conditions.majority && !before.majority) ||
                                (conditions.quorum && !before.quorum) ||
                                (before.journal_fails && !conditions.journal_fails);
+    // An agent that was out of touch has queued failures that may be its own fault. Reporting them
+    // at once would page for hosts that are running.
     if (has_recovered || (has_new_leader && !is_succession))
         regroup();
     seems_cut_off_ = seems_cut_off_ && !conditions.majority;
+    // Another host may have reported what was queued until now, so its steps must not be repeated.
     if (!before.is_leader || !before.majority)
         old_through_ = backlog_.last_seq();
     // Without a majority in sight, the fault for the leader's silence is probably on this side.
@@ -54,7 +57,8 @@ void Coordinator::update(Timestamp now, const Conditions& conditions, Health hea
     if (std::exchange(health_, health) != health || has_new_leader)
         exchange_.cancel_poll();  // its claims are outdated
     exchange_.set_line(conditions.line);
-    longest_line_ = std::max(longest_line_, conditions.line.peers.size() + 1);
+    if (conditions.line.peers.size() >= full_line_.size())
+        full_line_ = conditions.line.peers;
 }
 
 void Coordinator::regroup() {
@@ -106,6 +110,7 @@ void Coordinator::restore(const history::CallEntries& entries,
 
 void Coordinator::load(const history::Change& recorded) {
     const std::optional<Observation> seen = observe(recorded, filter_);
+    // A user event that is still queued owes its call, so it must not be assumed to need none.
     if (!seen || backlog_.find_user_event(seen->subject) != nullptr)
         return;
     if (!seen->is_user_event())
@@ -124,6 +129,10 @@ void Coordinator::load(const history::Change& recorded) {
 }
 
 void Coordinator::add(const history::Change& change, bool has_delivery) {
+    // A host that has left is no longer expected. One that has failed is, even after it has been
+    // reaped, because a cut can last for days.
+    if (change.kind == history::Kind::MemberLeave)
+        std::erase(full_line_, change.subject);
     const std::optional<Observation> seen = observe(change, filter_);
     if (!seen || (seen->is_user_event() && !has_delivery))
         return;
@@ -133,15 +142,20 @@ void Coordinator::add(const history::Change& change, bool has_delivery) {
         // The log cannot tell a detail from an equal one before it, so only the leader reports it.
         const bool is_detail = !seen->replaces_earlier && change.kind != history::Kind::KvChanged;
         const bool is_same = std::exchange(view_[seen->subject], seen->value) == seen->value;
+        // A change without a delivery is queued so that the log learns its value. A value that only
+        // this host sees would replace the entry of a real call.
         if (has_delivery ? is_same && is_detail : is_same || seen->is_local)
             return;
     }
     enqueue(change, *seen, has_delivery);
+    // The journal was failing or stalled. A standby may have reported later states meanwhile.
     if (has_delivery && now_.monotonic > TimePoint(Duration(change.clock_ns)) + standby_delay)
-        regroup();  // the journal was failing or stalled
+        regroup();
 }
 
 void Coordinator::enqueue(const history::Change& change, const Observation& seen, bool needs_call) {
+    // Another host's entry can arrive before the event, and gossip can deliver an event again after
+    // a restart. Either would run it twice.
     if (seen.is_user_event() &&
         (log_.find(seen.subject) || backlog_.find_user_event(seen.subject) != nullptr)) {
         last_skipped_ = label_of(change) + " " + logged_text(seen.subject);
@@ -180,12 +194,15 @@ void Coordinator::on_dropped(std::uint64_t seq) {
 // REQUIRES: `item` is a user event, or the first of its topic.
 Coordinator::Decision Coordinator::decide(const Item& item) const {
     const Line& line = conditions_.line;
+    // Another host may have reported the later state, which this call would undo.
     if (backlog_.is_superseded(item) && is_old(item))
         return {Decision::Skip, superseded_text};
     // A host that has led one side of a partition must correct its own calls afterwards.
     const std::optional<CallLog::Entry> entry = log_.find(item.subject);
     const bool takes_part =
         line.includes_self || (!line.leader.empty() && entry && caller_of(*entry) == self_);
+    // The line never asks a host outside it, and would repeat that host's call. Until a leader is
+    // known, this host keeps the event, because it may turn out to be in the line.
     if (!takes_part &&
         (conditions_.leader_known || now_.monotonic >= item.added + max_wait_for_leader)) {
         return {Decision::LeaveToLine, "was left to the leader and its standbys"};
@@ -196,6 +213,7 @@ Coordinator::Decision Coordinator::decide(const Item& item) const {
         if (std::optional<Decision> decision = defer_to_leader(item))
             return *std::move(decision);
     }
+    // A stopped host makes no claims, so a standby is free to make the same call.
     if (health_ == Health::Stopped)
         return {Decision::Wait, "waits until the hook can run on this host again"};
     if (may_precede_rejoin(item))
@@ -204,11 +222,14 @@ Coordinator::Decision Coordinator::decide(const Item& item) const {
         return {Decision::Wait, "waits to see whether it is still true"};
 
     const Poll& poll = exchange_.poll();
+    // Even the leader asks before a call, because a standby may have made it. A poll that missed a
+    // host in the present line proves nothing about that host.
     const bool has_asked = is_polled(item) && poll.is_for_call &&
                            std::includes(poll.members.begin(), poll.members.end(),
                                          line.peers.begin(), line.peers.end());
     if (!has_asked && !line.peers.empty())
         return {Decision::AskLine};
+    // Two hosts that ask at the same time both find no entry. Only their claims keep them apart.
     if (const Bytes rival = rival_for(item); !rival.empty())
         return {Decision::Wait, "waits for " + rival + " to handle it"};
     // An older agent may have reported another state without logging it.
@@ -221,6 +242,7 @@ Coordinator::Decision Coordinator::decide(const Item& item) const {
 std::optional<Coordinator::Decision> Coordinator::defer_to_leader(const Item& item) const {
     const Bytes& leader = conditions_.line.leader;
     const Decision wait{Decision::Wait, "waits for the leader " + leader + " to handle it"};
+    // The leader may not have seen the event yet. It would have no claim, and this host would call.
     if (!is_due(item))
         return wait;
     const Poll& poll = exchange_.poll();
@@ -230,11 +252,15 @@ std::optional<Coordinator::Decision> Coordinator::defer_to_leader(const Item& it
         const bool is_silent = silence > standby_delay + Exchange::min_timeout;
         return Decision{Decision::AskLeader, is_silent ? silent_text : wait.why};
     }
+    // A leader that is only slow may be making the call. Waiting forever would lose every event
+    // while its TCP port is blocked.
     if (!poll.has_leader_answered) {
         if (silence < max_leader_silence)
             return Decision{Decision::Wait, silent_text};
         return std::nullopt;
     }
+    // A leader without a call log can only say how far it has got. That covers no event from before
+    // it started, which only this host may have seen.
     if (const auto coverage = poll.leader_coverage;
         coverage && coverage->watching_since <= item.added) {
         if (coverage->finished_before < item.added + standby_delay)
@@ -245,10 +271,14 @@ std::optional<Coordinator::Decision> Coordinator::defer_to_leader(const Item& it
     }
     const std::map<Bytes, Claim> claims = claims_.on(now_.monotonic, item.topic);
     const std::optional<Claim> own = claim_on(item.topic);
+    // A leader with a claim is going to call. This host goes first only if its own claim precedes,
+    // as when the leader's hook is failing. Otherwise one broken host would block the events.
     if (claims.contains(leader) && (!own || precedes(claims.at(leader), leader, *own, self_)))
         return wait;
     if (is_logged(item))
         return Decision{Decision::Skip, logged_text(item.subject)};
+    // If the leader cannot confirm the log, it has missed the event, and no other host will call.
+    // If it can, it sees another state, and this host's view is the likelier one to be wrong.
     if (!poll.topics.at(item.topic).is_confirmed)
         return std::nullopt;
     if (now_.monotonic < std::max(item.added, held_until_) + max_wait_for_leader)
@@ -274,7 +304,8 @@ bool Coordinator::is_own_move(const Item& item) const {
 
 // A host that has lost half of its line must not call before it can ask the event's sender.
 bool Coordinator::may_precede_rejoin(const Item& item) const {
-    return item.is_user_event() && 2 * (conditions_.line.peers.size() + 1) <= longest_line_ &&
+    return item.is_user_event() &&
+           2 * (conditions_.line.peers.size() + 1) <= full_line_.size() + 1 &&
            now_.monotonic < item.added + rejoin_time;
 }
 
@@ -303,6 +334,8 @@ std::optional<Claim> Coordinator::claim_on(std::uint64_t topic) const {
     if (queued == nullptr)
         return std::nullopt;
     const Item& first = backlog_.first_of(*queued);
+    // A claim makes the others wait, so a host makes none for a call that it would not start. A
+    // running call keeps its claim, or a second host would run beside it.
     if (!queued->is_running && (health_ == Health::Stopped || conditions_.line.leader.empty() ||
                                 !is_due(first) || is_own_move(first))) {
         return std::nullopt;
@@ -344,6 +377,8 @@ void Coordinator::review() {
     waiting_reason_.clear();
     next_review_ = now_.monotonic + Poll::validity;
     std::size_t examined = 0;
+    // settle() may remove the item, so the loop finds the next head by its number. Only items that
+    // stay count against the limit.
     for (auto head = backlog_.heads().begin();
          head != backlog_.heads().end() && examined < max_examined;) {
         const std::uint64_t seq = *head;
@@ -359,6 +394,8 @@ void Coordinator::review() {
 void Coordinator::settle(const Item& item, const Decision& decision) {
     switch (decision.action) {
         case Decision::Run:
+            // A change without a delivery is logged at once. Otherwise a hook for failures would
+            // take a second failure for the one that it has reported.
             if (item.needs_call)
                 break;
             log_call(item, item.is_dead_letter);
@@ -369,6 +406,7 @@ void Coordinator::settle(const Item& item, const Decision& decision) {
                 log_.assume(item.subject, item.value);
             return skip(item, decision.why);
         case Decision::LeaveToLeader:
+            // That leader logs nothing. The old entry would suppress a later return to its value.
             if (!item.is_user_event())
                 log_.append(item.subject, {item.value, now_.wall_ns, conditions_.line.leader});
             return skip(item, decision.why);
@@ -417,6 +455,7 @@ bool Coordinator::may_run(const std::vector<std::uint64_t>& seqs) {
         const Item* item = backlog_.find(seq);
         if (item == nullptr)
             continue;
+        // A merged call covers several states of a subject. decide() can judge only the first.
         if (!item->is_user_event())
             item = &backlog_.first_of(backlog_.topic(item->topic));
         deciding.push_back(item->seq);
@@ -499,6 +538,7 @@ void Coordinator::on_finished(std::uint64_t run, bool is_final) {
     for (const Item& item : entry.mapped()) {
         if (backlog_.find_topic(item.topic) != nullptr)
             backlog_.topic(item.topic).is_running = false;
+        // If a failed attempt were logged, the standbys would skip a call that has not succeeded.
         if (!is_final) {
             log_.cancel_call(item.subject);
             continue;
@@ -531,6 +571,7 @@ void Coordinator::on_replayed(const std::vector<std::uint64_t>& seqs) {
         const auto replay = replays_.extract(seq);
         if (!replay)
             continue;
+        // The entry of an outdated state would suppress the call when that state returns.
         if (is_current(replay.mapped()))
             log_call(replay.mapped(), /*is_dead_letter=*/false);
         else
@@ -544,6 +585,8 @@ Exchange::Describe Coordinator::describer() const {
     return [this](std::uint64_t subject, std::uint64_t topic) {
         Report report{subject, topic, log_.find(subject), claim_on(topic)};
         const auto seen = view_.find(subject);
+        // A confirmation can make a standby drop its event, so the view must be current. It is not
+        // while the journal fails.
         report.is_confirmed = conditions_.is_leader && !conditions_.journal_fails && report.entry &&
                               seen != view_.end() && seen->second == report.entry->value;
         report.assumed_for = assumptions_.age_of(subject);
@@ -567,6 +610,8 @@ void Coordinator::receive(const Bytes& from, const LogMessage& message) {
     for (const Report& report : message.reports) {
         const bool counts = take_entry(report);
         const auto polled = exchange_.poll().topics.find(report.topic);
+        // Questions and answers can overtake each other. An old one would revive a claim that has
+        // ended.
         if (!claims_.update(now_.monotonic, from, message.serial, report) ||
             polled == exchange_.poll().topics.end()) {
             continue;
@@ -603,6 +648,7 @@ void Coordinator::on_new_entry(std::uint64_t subject, const CallLog::Entry& entr
             return std::any_of(run.second.begin(), run.second.end(),
                                [event](const Item& item) { return item.seq == event->seq; });
         };
+        // A running call must keep its delivery, which its outcome still refers to.
         if (std::none_of(runs_.begin(), runs_.end(), has_event))
             skip(*event, logged_text(subject));
         return;
@@ -611,6 +657,7 @@ void Coordinator::on_new_entry(std::uint64_t subject, const CallLog::Entry& entr
         return;
     Backlog::Topic& topic = backlog_.topic(subject);
     const Item& last = backlog_.last_of(topic);
+    // Another host is reporting this subject, so repeating every queued step could undo its call.
     topic.old_through = last.seq;
     const Item* const reported = backlog_.find_reported_by(subject, entry.value);
     if (reported == nullptr) {

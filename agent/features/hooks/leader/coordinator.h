@@ -161,7 +161,7 @@ private:
     TimePoint held_until_ = TimePoint::min();
     bool seems_cut_off_ = false;  // its last call has failed, and it had no majority
     TimePoint leader_heard_at_{};
-    std::size_t longest_line_ = 0;  // counts this agent
+    std::vector<Bytes> full_line_;  // the peers of the longest line, without those that have left
 
     std::vector<std::uint64_t> wanted_;  // the items that the next poll must include
     bool wants_leader_ = false;
