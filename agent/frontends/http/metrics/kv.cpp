@@ -9,10 +9,10 @@ constexpr std::array kv_scalar_metrics{
     ScalarMetric{"muster_kv_bytes", Type::Gauge, "Size of the shared settings' keys and values.",
                  "kv", "bytes"},
     ScalarMetric{"muster_kv_behind_seconds", Type::Gauge,
-                 "Time for which this agent has lacked settings that a member has.", "kv",
+                 "Time for which this agent has lacked shared settings that a member has.", "kv",
                  "behind_s"},
     ScalarMetric{"muster_kv_lost", Type::Gauge,
-                 "1 if the stored settings were lost and no member has replaced them.", "kv",
+                 "1 if the stored shared settings were lost and no member has replaced them.", "kv",
                  "lost"},
 };
 
