@@ -1,6 +1,8 @@
 // Members that restart from a snapshot rejoin by themselves, and are accepted at a new address
 // (swim/address_change.h; docs/protocol/memberlist.md sections 7.2 and 7.7).
 
+#include <algorithm>
+
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -236,6 +238,94 @@ TEST_CASE("Snapshot: a disk cloned under a new name announces nothing for the or
     CHECK(sim.all_see(4, Status::Alive));
     CHECK(sim.count(4, Status::Left) == 0);
     CHECK(sim.count(4, Status::Leaving) == 0);
+}
+
+bool knows_it_is_a_copy(const Sim& sim, HostId host) {
+    const std::vector<Notice>& notices = sim.host(host).notices;
+    return std::any_of(notices.begin(), notices.end(), [](const Notice& notice) {
+        return notice.text.find("this data directory is a copy") != std::string::npos;
+    });
+}
+
+void boot_before_lease(Sim& sim, HostId host, bool has_fixed_address = false) {
+    sim.cut_off(host);
+    sim.boot(host);
+    if (!has_fixed_address)
+        sim.set_advertise(host, *Endpoint::parse("127.0.0.1", 7946));
+}
+
+void grant_lease(Sim& sim, HostId host) {
+    sim.heal();
+    sim.set_advertise(host, sim.endpoint(host));
+}
+
+TEST_CASE("Snapshot: a renamed clone announces no leave, however late its network comes") {
+    const auto seed = GENERATE(from_range(seeds(2)));
+    const Duration pause = GENERATE(as<Duration>{}, 300ms, 2500ms, 5s, 90s);
+    const bool has_fixed_address = GENERATE(false, true);
+    CAPTURE(pause / 1ms, has_fixed_address);
+    Sim sim{seed, with_disks()};
+    sim.start(3);
+    const HostId original = 2;
+    const HostId clone = sim.add();
+    sim.copy_disk(original, clone);
+    boot_before_lease(sim, clone, has_fixed_address);
+    sim.run_for(pause);
+    grant_lease(sim, clone);
+    sim.settle(1min);
+    sim.run_for(30s);
+    CHECK(knows_it_is_a_copy(sim, clone));
+    CHECK(sim.count(original, Status::Leaving) == 0);
+    CHECK(sim.count(original, Status::Left) == 0);
+}
+
+TEST_CASE("Snapshot: a renamed clone that cannot join learns that it is a copy") {
+    const auto seed = GENERATE(from_range(seeds(2)));
+    const bool is_lease_late = GENERATE(false, true);
+    CAPTURE(is_lease_late);
+    Sim sim{seed, with_disks()};
+    sim.start(3);
+    const HostId clone = sim.add();
+    sim.copy_disk(2, clone);
+    if (is_lease_late) {
+        boot_before_lease(sim, clone);
+        sim.run_for(20s);
+        sim.heal();
+    }
+    for (HostId peer = 0; peer < clone; ++peer)
+        sim.block(clone, peer, Traffic::Streams);
+    if (is_lease_late)
+        sim.set_advertise(clone, sim.endpoint(clone));
+    else
+        sim.boot(clone);
+    CHECK(sim.run_until([&] { return knows_it_is_a_copy(sim, clone); }, 10s));
+    CHECK_FALSE(sim.sees(clone, 0, Status::Alive));
+}
+
+TEST_CASE("Snapshot: a renamed member pings its old name briefly, and retires it once online") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
+    sim.start(3);
+    const Bytes old = sim.name(2);
+    std::size_t pings = 0;
+    sim.kill(2);
+    sim.tap([&](const SentDatagram& sent) {
+        const auto is_for_old = [&](const swim::Ping& ping) { return ping.node == old; };
+        pings += one_if(sent.from == 2 && carries<swim::Ping>(sent.packet, is_for_old));
+    });
+    if (GENERATE(false, true))
+        sim.move(2);
+    sim.config(2).swim.name = "renamed";
+    boot_before_lease(sim, 2);
+    sim.run_for(10s);
+    const std::size_t first_pings = pings;
+    CHECK(first_pings > 0);
+    sim.run_for(5min);
+    CHECK(pings == first_pings);
+    grant_lease(sim, 2);
+    const auto has_left = [&](HostId host) {
+        return sim.node(host).member(old)->status == Status::Left;
+    };
+    CHECK(sim.run_until([&] { return has_left(0) && has_left(1); }, repair));
 }
 
 TEST_CASE("Snapshot: a clone of a live member's disk announces nothing in its name") {

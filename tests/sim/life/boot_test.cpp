@@ -27,13 +27,6 @@ void grant_lease(Sim& sim, HostId host) {
     sim.set_advertise(host, sim.endpoint(host));
 }
 
-bool knows_it_is_a_copy(const Sim& sim, HostId host) {
-    const std::vector<Notice>& notices = sim.host(host).notices;
-    return std::any_of(notices.begin(), notices.end(), [](const Notice& notice) {
-        return notice.text.find("this data directory is a copy") != std::string::npos;
-    });
-}
-
 TEST_CASE("Boot: peers never learn an address that a member had before its first contact") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const std::size_t members = GENERATE(2U, 4U);
@@ -127,73 +120,6 @@ TEST_CASE("Boot: a cloned disk is detected, however late its network comes") {
     CHECK(sim.sees(0, original, Status::Alive));
     CHECK(sim.sees(0, original).endpoint == sim.endpoint(original));
     CHECK(sim.count(original, Status::Left) == 0);
-}
-
-TEST_CASE("Boot: a renamed clone announces no leave, however late its network comes") {
-    const auto seed = GENERATE(from_range(seeds(2)));
-    const Duration pause = GENERATE(as<Duration>{}, 300ms, 2500ms, 5s, 90s);
-    const int addresses = GENERATE(0, 1);  // with none, its address was configured
-    CAPTURE(pause / 1ms, addresses);
-    Sim sim{seed, boot_options()};
-    sim.start(3);
-    const HostId original = 2;
-    const HostId clone = sim.add();
-    sim.copy_disk(original, clone);
-    boot_offline(sim, clone, addresses, 0s);
-    sim.run_for(pause);
-    grant_lease(sim, clone);
-    sim.settle(1min);
-    sim.run_for(30s);
-    CHECK(knows_it_is_a_copy(sim, clone));
-    CHECK(sim.count(original, Status::Leaving) == 0);
-    CHECK(sim.count(original, Status::Left) == 0);
-}
-
-TEST_CASE("Boot: a renamed clone that cannot join learns that it is a copy") {
-    const auto seed = GENERATE(from_range(seeds(2)));
-    const bool is_lease_late = GENERATE(false, true);
-    CAPTURE(is_lease_late);
-    Sim sim{seed, boot_options()};
-    sim.start(3);
-    const HostId clone = sim.add();
-    sim.copy_disk(2, clone);
-    if (is_lease_late) {
-        boot_offline(sim, clone, 1, 20s);
-        sim.heal();
-    }
-    for (HostId peer = 0; peer < clone; ++peer)
-        sim.block(clone, peer, Traffic::Streams);
-    if (is_lease_late)
-        sim.set_advertise(clone, sim.endpoint(clone));
-    else
-        sim.boot(clone);
-    CHECK(sim.run_until([&] { return knows_it_is_a_copy(sim, clone); }, 10s));
-    CHECK_FALSE(sim.sees(clone, 0, Status::Alive));
-}
-
-TEST_CASE("Boot: a renamed host stops pinging its old name, and retires it when it has a lease") {
-    Sim sim{GENERATE(from_range(seeds(2))), boot_options()};
-    sim.start(3);
-    const Bytes old = sim.name(2);
-    std::size_t pings = 0;
-    sim.kill(2);
-    sim.tap([&](const SentDatagram& sent) {
-        const auto is_for_old = [&](const swim::Ping& ping) { return ping.node == old; };
-        pings += one_if(sent.from == 2 && carries<swim::Ping>(sent.packet, is_for_old));
-    });
-    if (GENERATE(false, true))
-        sim.move(2);
-    sim.config(2).swim.name = "renamed";
-    boot_offline(sim, 2, 1, 10s);
-    const std::size_t first_pings = pings;
-    CHECK(first_pings > 0);
-    sim.run_for(5min);
-    CHECK(pings == first_pings);
-    grant_lease(sim, 2);
-    const auto has_left = [&](HostId host) {
-        return sim.node(host).member(old)->status == Status::Left;
-    };
-    CHECK(sim.run_until([&] { return has_left(0) && has_left(1); }, repair));
 }
 
 TEST_CASE("Boot: a restarted host without members can be joined as soon as it has its lease") {
