@@ -387,26 +387,30 @@ TEST_CASE("Coordinator: user events wait for lost hosts, but not for hosts that 
         line.kill(name[0]);
         line.see("a", about_host(Kind::MemberFailed, MemberState::Failed, name));
     }
-    bool waits = true;
-    SECTION("they have failed") {}
-    SECTION("they have failed, and were reaped") {
+    const auto event_waits = [&line](std::uint64_t ltime) {
+        line.see("a", deploy(ltime));
+        const std::size_t at_once = line.run_for(500ms).size();
+        CHECK(at_once + line.run_for(5s).size() == 1);
+        return at_once == 0;
+    };
+    CHECK(event_waits(1));
+    SECTION("they are reaped") {
         for (const char* const name : {"c", "d"})
             line.see("a", about_host(Kind::MemberReap, MemberState::None, name));
+        CHECK(event_waits(2));
     }
-    SECTION("they have failed, and a host outside the line has left") {
+    SECTION("a host outside the line leaves") {
         line.see("a", x_joins());
         line.see("a", x_leaves());
+        CHECK(event_waits(2));
     }
-    SECTION("they were removed") {
+    SECTION("they are removed") {
         for (const char* const name : {"c", "d"})
             line.see("a", about_host(Kind::MemberLeave, MemberState::Left, name));
-        waits = GENERATE(false, true);
-        if (waits)
-            line.kill('b');  // which is half of the smaller line
+        CHECK_FALSE(event_waits(2));
+        line.kill('b');  // which is half of the smaller line
+        CHECK(event_waits(3));
     }
-    line.see("a", deploy());
-    CHECK(line.run_for(500ms).empty() == waits);
-    CHECK(line.run_for(2s) == (waits ? Calls{"a: user deploy"} : Calls()));
 }
 
 TEST_CASE("Coordinator: a host outside the line corrects only its own calls") {
