@@ -31,6 +31,8 @@ public:
     virtual Result<std::string> in(std::size_t limit) = 0;
     // Returns true if the output goes to a terminal that can be redrawn.
     virtual bool is_interactive() const = 0;
+    // Returns true if standard error goes to systemd's journal.
+    virtual bool is_journal() const { return false; }
     // Asks a question. Returns false unless a person answers yes.
     virtual bool confirm(std::string_view /*question*/) { return false; }
 };

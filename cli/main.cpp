@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "agent/platform/os/inherited.h"
+#include "agent/platform/os/journal_stream.h"
 #include "cli/cli.h"
 #include "swim/base/errno_text.h"
 
@@ -53,6 +54,10 @@ public:
         return text;
     }
     bool is_interactive() const override { return ::isatty(STDOUT_FILENO) == 1; }
+    bool is_journal() const override {
+        // Nothing changes the environment.  NOLINTNEXTLINE(concurrency-mt-unsafe)
+        return muster::os::is_journal_stream(STDERR_FILENO, std::getenv("JOURNAL_STREAM"));
+    }
     bool confirm(std::string_view question) override {
         char answer[16] = {};
         return ::isatty(STDIN_FILENO) == 1 && err(question) &&

@@ -13,6 +13,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/directories.h"
 #include "agent/platform/os/inherited.h"
+#include "agent/platform/os/journal_stream.h"
 #include "agent/storage/store/keyring_file.h"
 #include "daemon/config/addresses.h"
 #include "daemon/config/files.h"
@@ -83,7 +84,7 @@ Result<void> prepare_keys(const Settings& settings, Log& log) {
 LogConfig log_config(const Settings& settings) {
     LogConfig config = settings.log;
     if (config.format == LogFormat::Text &&
-        is_journal_stream(config.fd, process_environment().variable("JOURNAL_STREAM"))) {
+        os::is_journal_stream(config.fd, process_environment().variable("JOURNAL_STREAM"))) {
         config.journal = "/run/systemd/journal/socket";
     }
     return config;

@@ -2,8 +2,11 @@
 import json
 import os
 import signal
+import subprocess
+import tempfile
 
 from cases_leader import host_of, leader_of, voters_of
+from harness.agents import BINARIES, ENVIRONMENT
 from harness.background import Background
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
@@ -169,6 +172,25 @@ def once_runs_a_job_on_one_member_through_a_failover_and_fails_without_a_majorit
                 "the runs")
     leader_of(voters).kill()
     expect(workers[0], "once after --every 366d --wait 0s -- true", 1, "not run")
+
+
+@case(budget=120)
+def once_reports_a_claimed_period_to_the_journal_but_not_to_cron(run):
+    voter = start_cluster(run, 1)[0][0]
+    job = "once", "job", "--every=366d", f"--wait={TIMEOUT}s", "--", "false"
+    expect(voter, job, 1)
+
+    def output(journal):
+        """Repeats the job with JOURNAL_STREAM naming the given stream, and returns all that it prints."""
+        with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
+            stream = os.fstat({"stdout": stdout, "stderr": stderr}[journal].fileno())
+            subprocess.run([BINARIES["muster"], f"--api={voter.socket}", *job], stdout=stdout, stderr=stderr,
+                           env=ENVIRONMENT | {"JOURNAL_STREAM": f"{stream.st_dev}:{stream.st_ino}"}, check=True,
+                           timeout=TIMEOUT)
+            return tuple(os.pread(file.fileno(), 4096, 0) for file in (stdout, stderr))
+
+    check_equal(output("stderr"), (b"", b'muster: not run: this period of "job" is already claimed\n'), "the output")
+    check_equal(output("stdout"), (b"", b""), "the output if the variable is only inherited")
 
 
 def check_tenures(lines, limit):

@@ -1,7 +1,6 @@
 #include "agent/platform/log/journald.h"
 
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -42,13 +41,6 @@ void append_journal_message(int priority, std::string_view text, std::string& ou
     append_journal_field("MESSAGE", text, out);
     append_journal_field("PRIORITY", std::to_string(priority), out);
     append_journal_field("SYSLOG_IDENTIFIER", "musterd", out);
-}
-
-bool is_journal_stream(int fd, const char* journal_stream) {
-    struct stat status{};
-    if (journal_stream == nullptr || ::fstat(fd, &status) != 0)
-        return false;
-    return std::to_string(status.st_dev) + ":" + std::to_string(status.st_ino) == journal_stream;
 }
 
 JournalSocket::JournalSocket(std::string path)

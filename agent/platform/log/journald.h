@@ -24,10 +24,6 @@ void append_journal_fields(const LogFields& fields, std::string& out);
 // error).
 void append_journal_message(int priority, std::string_view text, std::string& out);
 
-// Returns true if `fd` is connected to journald. `journal_stream` is the value of JOURNAL_STREAM
-// ("DEVICE:INODE"), or null if that is not set.
-bool is_journal_stream(int fd, const char* journal_stream);
-
 // JournalSocket sends entries to journald's socket.
 //
 // Thread safety: send() may be called from any thread that can afford to block. It blocks while

@@ -4,6 +4,7 @@ add_library(muster_os STATIC
     descriptor_limit.cpp
     directories.cpp
     inherited.cpp
+    journal_stream.cpp
     locked_memory.cpp
     replace_file.cpp
     socket.cpp

@@ -206,9 +206,9 @@ void add_lock_commands(CommandTable& table) {
          "Exits with the command's exit code on the member that runs it, and with code 0 "
          "on the others. Exits with code 1 if the period could not be claimed, for example"
          " because there is no leader.\n\n"
-         "The other members print a message only on a terminal. A program that is missing "
-         "or not executable gives code 127 or 126, and leaves the period to another "
-         "member.\n\n"
+         "The other members print a message only on a terminal or to systemd's journal. A program "
+         "that is missing or not executable gives code 127 or 126, and leaves the period to "
+         "another member.\n\n"
          "--every is at most 366d, in whole seconds. The command gets the period's start "
          "in $MUSTER_PERIOD, in seconds since 1970. It is not supervised, and is not "
          "repeated if it fails."});

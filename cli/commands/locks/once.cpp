@@ -39,8 +39,9 @@ ExitStatus run_once(const Context& context, const OnceOptions& options) {
         return context.fail("not run: the agent replied with the state '" + reply->state.text +
                             "'");
     }
-    // This is the normal case on all hosts but one, and cron would mail the output.
-    if (context.terminal().is_interactive())
+    // This is the normal case on all hosts but one, and cron would mail the output. The journal
+    // needs the line, because systemd reports success even if the run that made the claim failed.
+    if (context.terminal().is_interactive() || context.terminal().is_journal())
         context.warn("not run: this period of \"" + options.name + "\" is already claimed");
     return ExitStatus::Done;
 }

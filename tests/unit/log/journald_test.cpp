@@ -2,7 +2,6 @@
 #include "agent/platform/log/journald.h"
 
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -112,21 +111,6 @@ TEST_CASE("journald: an entry omits empty fields") {
     out.clear();
     append_journal_fields({}, out);
     CHECK(out.empty());
-}
-
-TEST_CASE("journald: is detected by the device and inode in JOURNAL_STREAM") {
-    std::array<int, 2> ends{};
-    REQUIRE(pipe(ends.data()) == 0);
-    struct stat is{};
-    REQUIRE(fstat(ends[1], &is) == 0);
-    const std::string name = std::to_string(is.st_dev) + ":" + std::to_string(is.st_ino);
-    CHECK(is_journal_stream(ends[1], name.c_str()));
-    CHECK_FALSE(is_journal_stream(ends[1], (name + "1").c_str()));
-    CHECK_FALSE(is_journal_stream(ends[1], ""));
-    CHECK_FALSE(is_journal_stream(ends[1], nullptr));
-    close(ends[0]);
-    close(ends[1]);
-    CHECK_FALSE(is_journal_stream(ends[1], name.c_str()));
 }
 
 TEST_CASE("Log: sends fields to journald and falls back to stderr") {

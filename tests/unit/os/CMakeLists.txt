@@ -1,5 +1,6 @@
 muster_test(os_tests
     clock_test.cpp
+    journal_stream_test.cpp
     worker_thread_test.cpp
     LIBS muster_os Threads::Threads
     THREADED)
