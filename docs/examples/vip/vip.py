@@ -4,9 +4,11 @@
 The address is on a tun device that belongs to this process. The kernel removes both when the process exits, even after
 SIGKILL, so no cleanup is needed. The script announces the address on INTERFACE by gratuitous ARP. Linux answers ARP
 requests there for the addresses of all its devices. If something deletes the address, the script adds it again.
+If INTERFACE has no link at the start, or loses it for LINK_TIMEOUT, the script fails so that another host takes over.
 
 Run it as root under `muster run --as-leader`, which stops it before the lease expires. See README.md. IPv4 only.
 """
+import errno
 import fcntl
 import ipaddress
 import os
@@ -19,8 +21,9 @@ import time
 
 DEVICE = "vip0"
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
-SIOCGIFADDR = 0x8915
+SIOCGIFADDR, SIOCGIFFLAGS, IFF_RUNNING = 0x8915, 0x8913, 0x40
 CHECK_INTERVAL = 1      # seconds
+LINK_TIMEOUT = 5        # seconds; a shorter loss of the link is not worth a failover
 TOLD_AFTER = (0, 0.1, 0.5, 1, 2)      # seconds; then every 30, in case a switch missed them
 
 
@@ -39,6 +42,11 @@ def has_address(address: ipaddress.IPv4Address) -> bool:
             return False
 
 
+def has_link(wire: socket.socket, interface: str) -> bool:
+    reply = fcntl.ioctl(wire, SIOCGIFFLAGS, struct.pack("16s24x", interface.encode()))
+    return bool(struct.unpack_from("H", reply, 16)[0] & IFF_RUNNING)
+
+
 def set_address(address: ipaddress.IPv4Address) -> None:
     """Makes it the device's only address. Fails if the device was deleted, so that the unit restarts the script."""
     subprocess.run(["ip", "-4", "address", "flush", "dev", DEVICE], check=True)
@@ -48,9 +56,13 @@ def set_address(address: ipaddress.IPv4Address) -> None:
 
 def tell_neighbours(wire, mac, address):
     """Sends a gratuitous ARP request and a reply, because some hosts accept only one of them."""
-    for operation in (1, 2):
-        wire.send(b"\xff" * 6 + mac + struct.pack("!HHHBBH", 0x0806, 1, 0x0800, 6, 4, operation) +
-                  mac + address.packed + b"\xff" * 6 + address.packed)
+    try:
+        for operation in (1, 2):
+            wire.send(b"\xff" * 6 + mac + struct.pack("!HHHBBH", 0x0806, 1, 0x0800, 6, 4, operation) +
+                      mac + address.packed + b"\xff" * 6 + address.packed)
+    except OSError as error:
+        if error.errno not in (errno.ENETDOWN, errno.ENOBUFS):      # the link may return within LINK_TIMEOUT
+            raise
 
 
 def main():
@@ -62,11 +74,21 @@ def main():
     wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
     wire.bind((interface, 0))
     mac = wire.getsockname()[4]
+    if not has_link(wire, interface):
+        sys.exit(f"{interface} has no link, so {address} was not added to this host")
     device = own_device()
     set_address(address)
     print(f"{address} was added to this host (term {os.environ.get('MUSTER_TERM', 'unknown')})", flush=True)
     began, told = time.monotonic(), 0
+    link_lost_at = None
     while True:
+        if has_link(wire, interface):
+            if link_lost_at is not None:      # the neighbours may have missed the announcements
+                began, told, link_lost_at = time.monotonic(), 0, None
+        elif link_lost_at is None:
+            link_lost_at = time.monotonic()
+        elif time.monotonic() - link_lost_at >= LINK_TIMEOUT:
+            sys.exit(f"{interface} has lost its link, so {address} was removed from this host")
         if not has_address(address):
             set_address(address)
             print(f"{address} was deleted by another program, and has been added again", flush=True)
