@@ -16,6 +16,8 @@ install(FILES examples/http/deploy.go examples/http/deploy.mjs DESTINATION ${exa
 install(PROGRAMS examples/http/lock.sh DESTINATION ${examples}/http)
 install(FILES examples/locks/README.md examples/locks/singleton.service examples/locks/rolling-reboot.service
     examples/locks/rolling-reboot.timer examples/locks/rolling-reboot-unlock.service DESTINATION ${examples}/locks)
+install(FILES examples/locks/nightly.service examples/locks/nightly.timer DESTINATION ${examples}/locks)
+install(PROGRAMS examples/locks/nightly.sh DESTINATION ${examples}/locks)
 install(FILES examples/clients/CMakeLists.txt examples/clients/worker.cpp DESTINATION ${examples}/clients)
 install(PROGRAMS examples/clients/cache.py examples/clients/worker.py examples/clients/worker.sh DESTINATION ${examples}/clients)
 install(FILES examples/monitoring/README.md monitoring/alerts.yaml monitoring/alerts_test.yaml
