@@ -11,8 +11,8 @@ from harness.recorder import hook
 from harness.waiting import check, wait_until
 
 PAGE = (Path(__file__).resolve().parents[2] / "docs/leader.md").read_text(encoding="utf-8")
-SCRIPT = re.findall(r"file=/etc/muster/role\n(.*?)```", PAGE, re.DOTALL)[0]
-EVENTS = re.findall(r'^on = "(.*)"$', PAGE, re.MULTILINE)[0]
+SCRIPT, UNFENCED_SCRIPT = re.findall(r"file=/etc/muster/role\n(.*?)```", PAGE, re.DOTALL)
+EVENTS, UNFENCED_EVENTS = re.findall(r'^on = "(.*)"$', PAGE, re.MULTILINE)
 CALLERS = ("hook", "watch")
 TIMEOUT = 60
 
@@ -89,7 +89,7 @@ def the_role_script_follows_the_leader_through_a_failed_restart_a_power_cut_and_
 
 @case(budget=180, needs="muster")
 def the_role_script_follows_the_leader_of_two_hosts_without_voters(run: Run) -> None:
-    hosts = Hosts(run, "ab", SCRIPT.replace("--am-i", "--am-i --unfenced"), "unfenced-leader")
+    hosts = Hosts(run, "ab", UNFENCED_SCRIPT, UNFENCED_EVENTS)
     first, second = hosts.agents
     for stop in (first.kill, first.terminate):
         check(hosts.wait_for_one_primary() is first, "the lowest name leads")
