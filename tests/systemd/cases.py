@@ -11,6 +11,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import recipes
 import runtimes
 import tour
 from machines import Failed, Machine, base_root, make_bridge, output_of, wait_until
@@ -490,6 +491,11 @@ def stops_without_leave(w):
     wait_until("m1 sees it back", lambda: seen(w.m1, "m3") == "alive", 60)
 
 
+# ---- the manual's recipes ----
+
+CASES.extend(recipes.CASES)
+
+
 # ---- upgrade and purge ----
 
 @case("an upgrade restarts the agent, and is no flap in the eyes of the others; a hook may do it")
@@ -528,8 +534,7 @@ def bind_mount(w):
 @case("agents without seeds or state find each other by mDNS inside the sandbox")
 def discovered(w):
     w.m2.run("systemctl", "stop", "musterd-hook@upgrade")   # the gap in the history would run it again
-    # The containers share the unit's cgroup, which disappears if all agents are stopped at once. They therefore
-    # restart in turn, and the label keeps the old cluster from contacting the new one.
+    # The agents restart in turn, so the label keeps the old cluster from contacting the new one.
     for each in w.machines:
         each.run("systemctl", "stop", "musterd")
         each.run("find", "/var/lib/muster", "-mindepth", "1", "!", "-name", "keyring", "-delete")

@@ -8,6 +8,8 @@ import subprocess
 import time
 from pathlib import Path
 
+from cgroups import Cgroup
+
 # What a machine has beside the package's dependencies: a manager, its bus, and what looks at them.
 BASE = ["curl", "systemd", "systemd-sysv", "dbus", "iproute2", "init-system-helpers", "systemd-resolved",
         "nodejs", "python3-minimal"]
@@ -100,6 +102,7 @@ class Machine:
         self.console = folder / f"{name}.console"
         self.nspawn = None
         self.init = None
+        self.cgroup = None
 
     def unpack(self, tarball):
         shutil.rmtree(self.root, ignore_errors=True)
@@ -108,17 +111,18 @@ class Machine:
         (self.root / "etc/hostname").write_text(self.name + "\n")
 
     def boot(self):
+        self.cgroup = Cgroup(self.name)
         with open(self.console, "w") as console:
             self.nspawn = subprocess.Popen(
                 ["systemd-nspawn", "-q", "-D", self.root, "-b", f"--machine={self.name}", "--register=no",
                  # A container is not allowed to lock memory, as any process of a host is, without more.
                  "--capability=CAP_IPC_LOCK", "--keep-unit", f"--network-bridge={BRIDGE}", "--link-journal=no", "--console=pipe"],
-                stdin=subprocess.DEVNULL, stdout=console, stderr=console)
+                stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=self.cgroup.enter)
 
     def wait_for_boot(self):
         children = Path(f"/proc/{self.nspawn.pid}/task/{self.nspawn.pid}/children")
 
-        def booted():
+        def started():
             if self.nspawn.poll() is not None:
                 raise Failed(f"{self.name} does not boot:\n{self.console.read_text()[-2000:]}")
             # The outer process of nspawn has a child that becomes the machine's first process.
@@ -129,11 +133,14 @@ class Machine:
                     continue  # nspawn's helper process has just exited
                 if name == "systemd":
                     self.init = int(child)
-                    return self.run("systemctl", "is-system-running", check=False).strip() in ("running", "degraded")
+                    return True
             return False
-        wait_until(f"{self.name} is up", booted, 60)
+        wait_until(f"{self.name} has started systemd", started, 60)
+        # After a reboot, units that need the network are part of the boot.
         self.run("ip", "address", "add", f"{self.address}/24", "dev", "host0")
         self.run("ip", "link", "set", "host0", "up")
+        wait_until(f"{self.name} is up", lambda: self.run("systemctl", "is-system-running", check=False).strip()
+                   in ("running", "degraded"), 60)
 
     def command(self, *words):
         return ["nsenter", "--target", str(self.init), "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup",
@@ -191,3 +198,6 @@ class Machine:
             except subprocess.TimeoutExpired:
                 self.nspawn.kill()
                 self.nspawn.wait()
+        if self.cgroup is not None:
+            self.cgroup.remove()
+            self.cgroup = None
