@@ -214,7 +214,7 @@ def a_sole_voter_that_waits_for_its_lease_pages_nobody(run: Run) -> None:
     remove_addresses(world.hosts[0])
     voter.start()
     wait_until(lambda: "member-failed" in dict(calls(voter, peer)), 30, "the end of the start-up period")
-    succeeds(voter, "leader", "--am-i", "--wait", "--timeout=30s", timeout=40)
+    succeeds(voter, "leader", "--am-i", "--wait", "--timeout=30s")
     holds_for(lambda: not pages.exists(), 15, "no page during the wait")
     grant_lease(world.hosts[0], voter.ip)
     wait_for_return(cluster, voter)
@@ -227,12 +227,13 @@ def a_leader_whose_lease_is_very_late_leads_after_the_wait_and_runs_its_start_ho
     world, cluster = run.closing(World(2)), run.cluster()
     leader, _ = (add_agent(cluster, host) for host in world.hosts)
     form_enrolled(cluster.agents)
+    succeeds(leader, "tags", "set", "saved=yes")
     leader.kill()  # After a crash, the move to loopback takes longest.
     started = Path(run.directory, "started")
     with open(leader.config, "a") as file:
         file.write(hook("boot", "start", only="leader", shell=f"touch {started}"))
     remove_addresses(world.hosts[0])
-    check("waiting for" in succeeds(leader.start(), "leader", code=1).stdout, "the reason for having no leader")
+    check("waiting for" in succeeds(leader.start(), "leader", code=4).stdout, "the reason for having no leader")
     wait_until(started.exists, 90, lambda: f"the hook: {leader.json('hooks', 'status', 'boot')}", every=1)
     succeeds(leader, "leader", "--am-i", "--unfenced")
 

@@ -58,6 +58,22 @@ TEST_CASE("Coordinator: an election delays a failure only on a voter that had lo
     CHECK(line.run_for(20s) == (was_cut_off ? Calls() : Calls{"b: member-join x"}));
 }
 
+TEST_CASE("Coordinator: a sole voter reports a failure from before it led only if it lasts") {
+    LineScript line(on_leader(), "a");
+    line['a'].has_quorum = true;
+    line.see("a", x_joins());
+    line.run_for(15s);
+    line.leader = "";
+    line.see("a", x_fails());
+    CHECK(line.run_for(30s).empty());
+    line.leader = "a";
+    CHECK(line.run_for(8s).empty());
+    const bool has_ended = GENERATE(false, true);
+    if (has_ended)
+        line.see("a", x_joins());
+    CHECK(line.run_for(20s) == (has_ended ? Calls() : Calls{"a: member-failed x"}));
+}
+
 TEST_CASE("Coordinator: a standby reports what the leader has missed, but not what it denies") {
     Settled line;
     line.see("bc", deploy());

@@ -37,9 +37,11 @@ void Coordinator::update(Timestamp now, const Conditions& conditions, Health hea
     const Bytes& former = before.line.leader;
     const bool has_new_leader = former != conditions.line.leader;
     // A standby was in touch all along if it has kept its quorum, or if the former leader is gone.
+    // The quorum of a sole voter proves nothing, because it needs no network.
+    const bool has_kept_quorum = conditions.quorum && !conditions.line.peers.empty();
     const bool is_former_gone = !former.empty() && !is_in(former, conditions.line.peers);
     const bool is_succession =
-        !before.is_leader && conditions.majority && (conditions.quorum || is_former_gone);
+        !before.is_leader && conditions.majority && (has_kept_quorum || is_former_gone);
     const bool has_recovered = (conditions.majority && !before.majority) ||
                                (conditions.quorum && !before.quorum) ||
                                (before.journal_fails && !conditions.journal_fails);
