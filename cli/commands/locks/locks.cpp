@@ -161,7 +161,7 @@ void add_lock_commands(CommandTable& table) {
         {"lock", topic, "Run a command while holding a cluster-wide lock",
          "lock db-migrate -- /usr/local/bin/migrate\n"
          "lock backup --limit 3 -- /usr/local/bin/backup\n"
-         "lock reboot --limit 2 --keep -- systemctl reboot",
+         "lock upgrade --limit 2 --keep -- /usr/local/bin/upgrade",
          "Waits for the lock in the order of arrival, runs the command, and releases the "
          "lock when it exits. Drained hosts wait behind the others. "
          "It works on any member of a cluster that has voters. The "
