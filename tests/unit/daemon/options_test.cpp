@@ -21,19 +21,20 @@ std::size_t count(std::string_view section) {
 // field has an option.
 TEST_CASE("all_options: covers every SWIM, cluster and encryption tunable") {
     swim::Config swim;
-    auto& [name, advertise, bind_port, former, versions, tcp_timeout, indirect_checks,
-           retransmit_mult, suspicion_mult, suspicion_max_timeout_mult, push_pull_interval,
-           probe_timeout, probe_interval, stream_pings, awareness_max, gossip_nodes,
-           gossip_interval, gossip_to_the_dead_time, compression, packet_budget, packet_overhead,
-           dead_node_reclaim_time, max_members, buddy_system, confirm_suspicions, broadcast_at_once,
-           exchange_floods, accuse_first, second_opinion, notice_own_stall, correct_stale,
-           probe_slots, measured_timeout, repair, slow_down, sweep] = swim;
-    constexpr std::size_t swim_fields = 36;
-    // name, advertise, bind_port, former, versions and packet_overhead follow from other settings.
+    auto& [name, advertise, bind_port, former, awaits_address, versions, tcp_timeout,
+           indirect_checks, retransmit_mult, suspicion_mult, suspicion_max_timeout_mult,
+           push_pull_interval, probe_timeout, probe_interval, stream_pings, awareness_max,
+           gossip_nodes, gossip_interval, gossip_to_the_dead_time, compression, packet_budget,
+           packet_overhead, dead_node_reclaim_time, max_members, buddy_system, confirm_suspicions,
+           broadcast_at_once, exchange_floods, accuse_first, second_opinion, notice_own_stall,
+           correct_stale, probe_slots, measured_timeout, repair, slow_down, sweep] = swim;
+    constexpr std::size_t swim_fields = 37;
+    // name, advertise, bind_port, former, awaits_address, versions and packet_overhead follow from
+    // other settings.
     const swim::Verify verify;
     auto& [incoming, outgoing] = verify;
     constexpr std::size_t verify_fields = 2;
-    CHECK(count("swim") == swim_fields - 6 + verify_fields);
+    CHECK(count("swim") == swim_fields - 7 + verify_fields);
     CHECK(&name == &swim.name);
     CHECK((incoming && outgoing));
 
