@@ -31,8 +31,10 @@ std::optional<CandidateTag> candidate_tag_of(const cluster::Tags& tags) {
     return election::decode_candidate_tag(cluster::tag_value(tags, cluster::muster_tag_name));
 }
 
-// Returns why the other members may not reach this node under its name, or null.
-const char* doubt_about_self(const swim::Swim& swim) {
+// Returns why the other members may not list this node as alive at its address, or null.
+const char* doubt_about_self(const swim::Swim& swim, const cluster::Cluster& cluster) {
+    if (cluster.own_hold())
+        return "the other members hold this agent out (see `muster doctor`)";
     if (swim.awaits_address())
         return "this agent is waiting for its host's address";
     if (swim.name_holder() && !swim.name_holder()->released_at)
@@ -413,11 +415,11 @@ void ElectionDriver::set_draining(TimePoint now, bool draining, Effects& effects
 // ---- accessors ----
 
 // Whatever the leader publishes, such as a DNS name, must lead to the host that the other members
-// know under its name. With voters, the lease already depends on them.
+// list under its name. With voters, the lease already depends on them.
 LeaderStatus ElectionDriver::leader(TimePoint now) const {
     LeaderStatus status = chosen_leader(now);
     if (status.mode == Mode::View && status.self) {
-        if (const char* const doubt = doubt_about_self(swim_)) {
+        if (const char* const doubt = doubt_about_self(swim_, cluster_)) {
             status = {};
             status.reason = doubt;
         }

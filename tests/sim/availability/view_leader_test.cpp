@@ -258,6 +258,29 @@ TEST_CASE("View leader: a leader that moves keeps its command, and makes the las
     CHECK(claims.hosts().back() == 0);
 }
 
+TEST_CASE("View leader: a leader that is held out leads again, and claims, when the hold ends") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, 3);
+    sim.hold_out(0);
+    CHECK_FALSE(sim.leader(0).self);
+    CHECK(sim.leader(1).self);
+    claims.clear();
+    REQUIRE(sim.run_until([&] { return sim.all_see(0, Status::Alive); }, 10min));
+    sim.run_for(5s);
+    CHECK(sim.leader(0).self);
+    CHECK(claims.hosts() == Hosts{0});
+}
+
+TEST_CASE("View leader: a leader that is held out leads again if the others die") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    form(sim, 3);
+    sim.hold_out(0);
+    sim.kill(1);
+    sim.kill(2);
+    CHECK(sim.run_until([&] { return sim.leader(0).self; }, 35s));
+}
+
 TEST_CASE("View leader: a follower that moves keeps naming its leader") {
     Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
     form(sim, GENERATE(2U, 3U));
