@@ -85,6 +85,7 @@ void EventRecorder::publish_own_move(const MemberEvent& event) {
     if (event.kind != MemberEvent::Kind::Update || before.plain() == event.endpoint.plain())
         return;
     journal_.expedite();  // an update may be deferred, but a leave and a join may not
+    leader_tracker_.note_own_move();
     MemberEvent leave = event;
     leave.kind = MemberEvent::Kind::Leave;
     leave.to = cluster::Status::Left;

@@ -185,6 +185,18 @@ def the_leader_without_voters_keeps_its_command_and_its_role_when_it_moves(run: 
               "the command and the last claim")
 
 
+@case(budget=90, needs=("muster", "root"))
+def a_lone_leader_without_voters_repeats_its_event_once_when_its_lease_arrives(run: Run) -> None:
+    claims, world = Path(run.directory, "claims"), run.closing(World(1))
+    host = world.hosts[0]
+    host.run("ip", "addr", "flush", "dev", "eth0", "scope", "global")
+    agent = run.cluster().add("muster", host=host, bind="", data=True, config=claim_hook(claims)).start()
+    wait_until(lambda: lines_of(claims), 30, "the claim on loopback")
+    host.run("ip", "addr", "add", f"{agent.ip}/24", "dev", "eth0")
+    wait_until(lambda: len(lines_of(claims)) > 1, 30, "the claim at the new address")
+    holds_for(lambda: len(lines_of(claims)) == 2, 2, "no further claim")
+
+
 @case(needs="muster")
 def doctor_names_the_host_that_keeps_priorities_from_applying(run: Run) -> None:
     cluster = run.cluster()

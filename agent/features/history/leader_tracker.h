@@ -25,6 +25,8 @@ public:
     void request() { is_requested_ = true; }
     // Like request(), but records the current leader even if it has been recorded before.
     void request_again();
+    // Records that this agent's address has changed, which counts as a join.
+    void note_own_move() { has_join_ = true; }
     // Returns the leader that poll() has last reported, or an empty string if there is none now.
     const Bytes& recorded() const { return recorded_; }
 
