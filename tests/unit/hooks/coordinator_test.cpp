@@ -74,6 +74,18 @@ TEST_CASE("Coordinator: a sole voter reports a failure from before it led only i
     CHECK(line.run_for(20s) == (has_ended ? Calls() : Calls{"a: member-failed x"}));
 }
 
+TEST_CASE("Coordinator: a new leader waits only with a failure that its start has inferred") {
+    Settled line;
+    line.leader = "";
+    line.run_for(10s);
+    line.leader = "a";
+    line.run_for(100ms);
+    const bool is_inferred = GENERATE(false, true);
+    line.see("a", is_inferred ? after_restart(x_fails()) : x_fails());
+    CHECK(line.run_for(8s).empty() == is_inferred);
+    CHECK(line.run_for(20s).empty() != is_inferred);
+}
+
 TEST_CASE("Coordinator: a standby reports what the leader has missed, but not what it denies") {
     Settled line;
     line.see("bc", deploy());

@@ -313,8 +313,11 @@ bool Coordinator::may_precede_rejoin(const Item& item) const {
 
 bool Coordinator::is_held(const Item& item) const {
     const Backlog::Topic& topic = *backlog_.find_topic(item.topic);
+    // A failure that is inferred at the end of the start-up is as old as the start. The agent may
+    // have got its network only a moment ago.
+    const bool predates_regroup = item.seq <= held_through_ || item.is_inferred;
     return is_own_move(item) ||
-           (item.is_doubtful && item.seq <= held_through_ && now_.monotonic < held_until_) ||
+           (item.is_doubtful && predates_regroup && now_.monotonic < held_until_) ||
            (item.seq <= topic.old_through && now_.monotonic < topic.held_until);
 }
 
