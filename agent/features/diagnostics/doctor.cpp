@@ -388,7 +388,8 @@ void check_advertise_address(const Facts& facts, Report& out) {
              facts.awaits_network
                  ? "check the link and DHCP before anything else; the agent rejoins once this host "
                    "has an address"
-                 : "advertise a reachable address (musterd --advertise ADDR[:PORT])"});
+                 : "check the link and DHCP; if this host has a reachable address, advertise it "
+                   "(musterd --advertise ADDR[:PORT])"});
 }
 
 void check_duplicate_address(const Facts& facts, Report& out) {
