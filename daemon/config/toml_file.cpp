@@ -45,6 +45,12 @@ const char* syntax_hint(std::string_view error, std::string_view text) {
         std::any_of(text.begin(), text.end(), [](char c) { return octet(c) > 127; })) {
         return " (non-ASCII characters are shown as ?, and are valid only within straight quotes)";
     }
+    if (error.find("unescaped control characters") != absent)
+        return " (a closing quote may be missing)";
+    if (error.find("leading zeroes") != absent || error.find(" 64 bits") != absent)
+        return " (if this is text, put it in quotes)";
+    if (error.find("inline table") != absent && error.find("saw '\\n'") != absent)
+        return " (write a table in braces on one line)";
     return "";
 }
 
