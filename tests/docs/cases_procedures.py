@@ -83,10 +83,13 @@ def dead_letters_stay_until_the_hook_is_repaired(hosts):
     hosts.must("n1", "muster reload; muster event alarm smoke")
     hosts.until("n1", "muster hooks list --dead page | grep alarm")
     replay = block("troubleshoot.md", "A hook does not run", "replay")
-    check_fails(hosts, "n1", replay)
-    hosts.must("n1", "muster hooks list --dead page | grep alarm; mkdir pager")
+    paste(hosts, "n1", replay)
+    hosts.until("n1", "muster hooks status page --json | jq -e '.failed == 2 and .dead == 1'")
+    hosts.must("n1", "mkdir pager")
     hosts.must("n1", replay)
     hosts.until("n1", "grep smoke pager/pages")
+    hosts.until("n1", "muster hooks status page --json | jq -e '.done == 1 and .dead == 0'")
+    hosts.must("n1", "test $(wc -l < pager/pages) = 1")
 
 
 @scene("place 1 empty")
