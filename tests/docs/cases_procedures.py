@@ -131,14 +131,24 @@ def a_deploy_does_not_drain_the_last_backend(hosts):
     check(is_drained(hosts, "n1"), "the backend was not drained, although the other one has returned")
 
 
+@scene("place 2 invited")
+def a_deploy_ends_its_drain_if_the_other_backend_fails_meanwhile(hosts):
+    start_backends(hosts)
+    # The step's pause lasts until the other backend's failure is known.
+    pause = "sleep() { touch /mnt/paused; until muster services web | grep 'n2 .* down'; do command sleep 0.2; done; }\n"
+    hosts.must("n2", "(until test -e /mnt/paused; do sleep 0.2; done; kill $(cat /run/web.pid)) &> /dev/null &")
+    check_fails(hosts, "n1", pause + deploy_step("drain on"))
+    check(not is_drained(hosts, "n1"), "the last backend stays drained")
+
+
 @scene("place 1 invited")
 def a_deploy_reports_a_server_that_starts_too_slowly(hosts):
     start_backends(hosts)
     hosts.must("n1", "muster drain on; kill -STOP $(cat /run/web.pid)")  # It accepts connections, but does not answer.
-    check("drained" in check_fails(hosts, "n1", deploy_step("drain off")), "the step does not mention the drain")
+    check("drained" in check_fails(hosts, "n1", deploy_step("Still drained")), "the step does not mention the drain")
     check(is_drained(hosts, "n1"), "the drain ended before the server answered")
 
     hosts.must("n1", "kill -CONT $(cat /run/web.pid)")
-    status, output = paste(hosts, "n1", deploy_step("drain off"))
+    status, output = paste(hosts, "n1", deploy_step("Still drained"))
     check(status == 0 and "Still" not in output, f"the repeated step exited with {status}: {output}")
     check(not is_drained(hosts, "n1"), "the drain did not end")
