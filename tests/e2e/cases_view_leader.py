@@ -145,7 +145,8 @@ def the_leader_without_voters_publishes_itself_again_after_a_failure_that_it_nev
 
 def claim_hook(claims: Path) -> str:
     """Returns a hook that records each event in which its host is the leader, with the host's API socket."""
-    return hook("float", "unfenced-leader", shell=f'[ "$MUSTER_LEADER" != "$MUSTER_SELF" ] || echo $MUSTER_API >>{claims}')
+    return hook("float", "unfenced-leader",
+                shell=f'[ "$MUSTER_LEADER" != "$MUSTER_SELF" ] || echo $MUSTER_API >>{claims}')
 
 
 @case(budget=120, needs=("muster", "root"))
