@@ -135,7 +135,7 @@ def a_deploy_does_not_drain_the_last_backend(hosts):
 def a_deploy_ends_its_drain_if_the_other_backend_fails_meanwhile(hosts):
     start_backends(hosts)
     # The step's pause lasts until the other backend's failure is known.
-    pause = "sleep() { touch /mnt/paused; until muster services web | grep 'n2 .* down'; do command sleep 0.2; done; }\n"
+    pause = "sleep() { touch /mnt/paused; until muster services web | grep 'n2 .* down'; do /bin/sleep 0.2; done; }\n"
     hosts.must("n2", "(until test -e /mnt/paused; do sleep 0.2; done; kill $(cat /run/web.pid)) &> /dev/null &")
     check_fails(hosts, "n1", pause + deploy_step("drain on"))
     check(not is_drained(hosts, "n1"), "the last backend stays drained")
