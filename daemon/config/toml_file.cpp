@@ -47,7 +47,7 @@ const char* syntax_hint(std::string_view error, std::string_view text) {
     }
     if (error.find("unescaped control characters") != absent)
         return " (a closing quote may be missing)";
-    if (error.find("leading zeroes") != absent || error.find(" 64 bits") != absent)
+    if (error.find(" 64 bits") != absent)
         return " (if this is text, put it in quotes)";
     if (error.find("inline table") != absent && error.find("saw '\\n'") != absent)
         return " (write a table in braces on one line)";

@@ -331,7 +331,6 @@ TEST_CASE("load: shows the right form of a value without straight quotes") {
         {"node = \"n2”\nbind = \"a\"", "curly quotes"},
         {"node = 'n2’", "curly quotes"},
         {"[[hook]]\nenvironment = { A = \"b }\n", "closing quote"},
-        {"[[hook]]\nenvironment = { A = 007 }", "quotes"},
         {"[[hook]]\nenvironment = { A = 99999999999999999999 }", "quotes"},
         {"[[hook]]\nenvironment = {\nA = 'b' }", "on one line"},
     }));
