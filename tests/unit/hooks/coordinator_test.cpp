@@ -77,9 +77,9 @@ TEST_CASE("Coordinator: a sole voter reports a failure from before it led only i
 TEST_CASE("Coordinator: a new leader waits only with a failure that its start has inferred") {
     Settled line;
     line.leader = "";
+    line.see("a", x_joins());
     line.run_for(10s);
     line.leader = "a";
-    line.run_for(100ms);
     const bool is_inferred = GENERATE(false, true);
     line.see("a", is_inferred ? after_restart(x_fails()) : x_fails());
     CHECK(line.run_for(8s).empty() == is_inferred);
