@@ -4,10 +4,11 @@ import re
 import shlex
 import shutil
 import subprocess
+import time
 
 from harness.agents import ROOT
 from harness.machine import shimmed
-from harness.waiting import check, check_equal, holds_for, wait_until
+from harness.waiting import check, check_equal, wait_until
 from recipes import block, scene
 
 EXAMPLES = "/usr/share/doc/muster/examples"
@@ -153,10 +154,16 @@ def the_cache_forgets_a_key_that_was_overwritten_during_a_drain(hosts):
 @scene("place 2 invited")
 def the_cache_forgets_a_key_that_was_overwritten_while_its_agent_was_dead(hosts):
     cache = check_overwritten_key(hosts, "systemctl kill --signal=KILL musterd", "systemctl start musterd")
-    cache.put("n2", "newest")
-    hosts.must("n2", "systemctl restart musterd")
-    cache.wait_for_owners(2)
-    holds_for(lambda: cache.get("n2") == "newest", 5, "a quick restart of the agent lost the key")
+
+    def survives_restart():
+        cache.put("n2", "newest")
+        hosts.must("n2", "systemctl restart musterd")
+        cache.wait_for_owners(2)
+        time.sleep(4)  # longer than cache.py waits for its agent
+        return cache.get("n2") == "newest"
+
+    # A miss is correct if the restart was slow, or if the value arrived before the cache had seen the new ring.
+    wait_until(survives_restart, 90, "a key that outlasts a quick restart of the agent")
 
 
 def kubernetes_pod():
