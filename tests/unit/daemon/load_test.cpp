@@ -361,7 +361,7 @@ TEST_CASE("load: no error repeats a part of a secret, however it is mistyped") {
     const std::vector<std::string> secrets{"zq77",           "tzq77",
                                            "zq77 zq77",      "zq77==",
                                            "'zq77",          "'zq'zq77=zq77",
-                                           "\"zq77\\zq77\"", "'A: zq77=='",
+                                           R"("zq77\zq77")", "'A: zq77=='",
                                            "'A=a, zq77!=b'", "{ 'A=zq77' = '' }",
                                            "tzq77 = a",      "777777777777777777777777",
                                            "7e7777 = a",     "0x77777777777777777 = a"};
