@@ -193,6 +193,25 @@ TEST_CASE("View leader: the leader of two hosts refutes after its stand-in has b
     CHECK((sim.node(0).stats().refutations > before) == had_stand_in);
 }
 
+TEST_CASE("View leader: a refutation that crosses the verdict does not spare the leader a repeat") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, 2);
+    const std::uint64_t before = sim.node(0).stats().refutations;
+    sim.pause(0);
+    REQUIRE(sim.run_until([&] { return sim.sees(1, 0).suspect; }, 20s));
+    // The leader refutes at once, but that takes longer to arrive than the suspicion lasts.
+    sim.network().link(0, 1) = {.delay_min = 5s, .delay_mean = 5s};
+    sim.resume(0);
+    REQUIRE(sim.run_until([&] { return sim.leader(1).self; }, 20s));
+    REQUIRE(sim.node(0).stats().refutations == before + 1);
+    sim.network().link(0, 1) = {};
+    sim.run_for(1min);
+    CHECK(sim.converged());
+    CHECK(sim.node(0).stats().refutations == before + 2);
+    CHECK(claims.hosts().back() == 0);
+}
+
 TEST_CASE("View leader: a copy of the leader never leads, and the original keeps its role") {
     Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
     const std::size_t size = GENERATE(2U, 3U);
