@@ -44,16 +44,18 @@ public:
         signalfd_siginfo signal{};
         if (read(descriptor_, &signal, sizeof signal) != sizeof signal)
             return 0;
-        was_ctrl_c_ = signal.ssi_signo == SIGINT && signal.ssi_code == SI_KERNEL;
+        last_ = signal;
         return static_cast<int>(signal.ssi_signo);
     }
     // Returns true if the last signal taken was a SIGINT from the terminal.
-    bool was_ctrl_c() const { return was_ctrl_c_; }
+    bool was_ctrl_c() const { return last_.ssi_signo == SIGINT && last_.ssi_code == SI_KERNEL; }
+    // Returns the value that sigqueue(3) attached to the last signal taken, or 0.
+    int value() const { return last_.ssi_int; }
 
 private:
     sigset_t old_mask_{};
     int descriptor_ = -1;
-    mutable bool was_ctrl_c_ = false;
+    mutable signalfd_siginfo last_{};
 };
 
 }  // namespace muster::cli

@@ -2,24 +2,9 @@
 
 #include <poll.h>
 
-#include "agent/platform/process/group_witness.h"
 #include "agent/platform/process/program.h"
 
 namespace muster::cli {
-
-namespace {
-
-constexpr std::initializer_list<int> job_control_signals = {SIGTSTP, SIGTTIN, SIGTTOU};
-
-void change_signal_mask(int how, std::initializer_list<int> signals) {
-    sigset_t set;
-    sigemptyset(&set);
-    for (const int signal : signals)
-        sigaddset(&set, signal);
-    pthread_sigmask(how, &set, nullptr);
-}
-
-}  // namespace
 
 ExitStatus report_exit(const Context& context, const Result<RunExit>& result) {
     if (!result)
@@ -27,7 +12,10 @@ ExitStatus report_exit(const Context& context, const Result<RunExit>& result) {
     if (!result->message.empty())
         context.warn(result->message);
     if (result->ctrl_c) {
-        change_signal_mask(SIG_UNBLOCK, {SIGINT});
+        sigset_t interrupt;
+        sigemptyset(&interrupt);
+        sigaddset(&interrupt, SIGINT);
+        pthread_sigmask(SIG_UNBLOCK, &interrupt, nullptr);
         raise(SIGINT);
     }
     return static_cast<ExitStatus>(result->status);
@@ -58,26 +46,21 @@ void declare_child_flags(FlagSet& flags, process::ChildPolicy& policy, std::stri
     }
 }
 
-// Ctrl-Z stays pending until the command has stopped, because a command that ignores it still needs
-// its lease renewed. SIGCONT cancels a pending stop, so this process cannot stop too late.
 WrapperSignals::WrapperSignals() {
     if (process::has_terminal())
-        change_signal_mask(SIG_BLOCK, job_control_signals);
+        process::block_job_control();
 }
 
 WrapperSignals::~WrapperSignals() {
     while (signals_.take() != 0) {
     }
-    for (const int signal : job_control_signals)
-        process::take_pending(signal);
+    process::discard_job_control();
 }
 
 int WrapperSignals::take() {
     int signal = 0;
-    while ((signal = signals_.take()) == process::command_stopped_signal) {
-        change_signal_mask(SIG_UNBLOCK, job_control_signals);
-        change_signal_mask(SIG_BLOCK, job_control_signals);
-    }
+    while ((signal = signals_.take()) == process::command_stopped_signal)
+        process::follow_stop(signals_.value());
     got_ctrl_c_ = got_ctrl_c_ || signals_.was_ctrl_c();
     return signal;
 }

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "agent/platform/process/job_control.h"
 #include "agent/platform/process/supervisor.h"
 #include "cli/context.h"
 #include "cli/flag_set.h"

@@ -6,6 +6,7 @@ add_library(muster_process STATIC
     environment.cpp
     exit_watch.cpp
     group_witness.cpp
+    job_control.cpp
     kill_switch.cpp
     orphan_pipes.cpp
     process_pool.cpp

@@ -46,6 +46,13 @@ std::string stat_of(pid_t pid) {
     return {text, size};
 }
 
+// Returns the letter that `ps` shows as the process's state, or 0 if it cannot be read.
+char state_of(pid_t pid) {
+    const std::string stat = stat_of(pid);
+    const std::size_t name_end = stat.rfind(')');
+    return name_end != std::string::npos && name_end + 2 < stat.size() ? stat[name_end + 2] : '\0';
+}
+
 bool kernel_lists_children() {
     return access("/proc/thread-self/children", R_OK) == 0;
 }
@@ -87,6 +94,11 @@ pid_t parent_in_stat(const std::string& stat) {
     return parse_pid(std::string_view(stat).substr(name_end + state)).value_or(0);
 }
 
+bool is_running(pid_t pid) {
+    const char state = state_of(pid);
+    return state == 'R' || state == 'S' || state == 'D';
+}
+
 std::vector<pid_t> children_of(pid_t parent) {
     if (kernel_lists_children())
         return listed_children(parent);
@@ -125,8 +137,8 @@ bool others_in_group(pid_t leader) {
     for_each_process([&](pid_t pid) {
         if (found || pid == leader || getpgid(pid) != leader)
             return;
-        const std::string stat = stat_of(pid);
-        found = stat.find(") Z", stat.rfind(')')) == std::string::npos && !stat.empty();
+        const char state = state_of(pid);
+        found = state != 'Z' && state != '\0';
     });
     return found;
 }

@@ -14,6 +14,10 @@ namespace muster::process {
 // process name may contain any character.
 pid_t parent_in_stat(const std::string& stat);
 
+// Returns true if the process runs or sleeps. Returns false if it is stopped, has exited, or is
+// hidden from this user.
+bool is_running(pid_t pid);
+
 // Returns the children of `parent` in no particular order.
 std::vector<pid_t> children_of(pid_t parent);
 

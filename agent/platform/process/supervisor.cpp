@@ -17,6 +17,7 @@
 #include "agent/platform/os/clock.h"
 #include "agent/platform/process/descendants.h"
 #include "agent/platform/process/group_witness.h"
+#include "agent/platform/process/job_control.h"
 #include "agent/platform/process/kill_switch.h"
 #include "agent/platform/process/program.h"
 #include "agent/platform/process/reaper.h"
@@ -301,11 +302,10 @@ private:
         const bool was_stopped = std::exchange(main_stopped_, WIFSTOPPED(status));
         if (!guard_.shares_group || guard_gone_ || getpgid(guard_.pid) != guard_.group)
             return;
-        // SIGSTOP alone, as from a debugger, is not job control.
-        if (main_stopped_ && WSTOPSIG(status) != SIGSTOP)
-            kill(guard_.pid, WSTOPSIG(status));
-        if (main_stopped_ || was_stopped)
-            kill(guard_.pid, main_stopped_ ? command_stopped_signal : SIGCONT);
+        if (main_stopped_)
+            report_stop(guard_.pid, main_, WSTOPSIG(status));
+        else if (was_stopped)
+            kill(guard_.pid, SIGCONT);
     }
 
     void on_main_changed(int status) {

@@ -36,9 +36,6 @@
 
 namespace muster::process {
 
-// The supervisor sends this to a guard with a terminal when the command's main process has stopped.
-inline constexpr int command_stopped_signal = SIGURG;
-
 // Returns true if this process has a controlling terminal.
 bool has_terminal();
 // Returns true for SIGTERM, SIGINT and SIGQUIT, unless this process ignores the signal.
