@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <charconv>
 #include <csignal>
 #include <cstdio>
@@ -27,14 +28,24 @@ std::optional<pid_t> parse_pid(std::string_view text) {
     return value;
 }
 
-// Calls `visit` with the pid of each process.
+// Calls `visit` with each number in a folder of /proc. Returns false if the folder cannot be read.
+template <class Visitor>
+bool for_each_id(const std::string& folder, Visitor visit) {
+    const std::unique_ptr<DIR, int (*)(DIR*)> entries(opendir(folder.c_str()), &closedir);
+    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
+    while (const dirent* entry = entries ? readdir(entries.get()) : nullptr)
+        if (const std::optional<pid_t> id = parse_pid(entry->d_name))
+            visit(*id);
+    return entries != nullptr;
+}
+
 template <class Visitor>
 void for_each_process(Visitor visit) {
-    const std::unique_ptr<DIR, int (*)(DIR*)> proc(opendir("/proc"), &closedir);
-    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
-    while (const dirent* entry = proc ? readdir(proc.get()) : nullptr)
-        if (const std::optional<pid_t> pid = parse_pid(entry->d_name))
-            visit(*pid);
+    for_each_id("/proc", visit);
+}
+
+std::string threads_folder(pid_t pid) {
+    return "/proc/" + std::to_string(pid) + "/task/";
 }
 
 std::string stat_of(pid_t pid) {
@@ -46,7 +57,7 @@ std::string stat_of(pid_t pid) {
     return {text, size};
 }
 
-// Returns the letter that `ps` shows as the process's state, or 0 if it cannot be read.
+// Returns the letter that `ps` shows as a process's or thread's state, or 0 if it cannot be read.
 char state_of(pid_t pid) {
     const std::string stat = stat_of(pid);
     const std::size_t name_end = stat.rfind(')');
@@ -58,15 +69,13 @@ bool kernel_lists_children() {
 }
 
 std::vector<pid_t> listed_children(pid_t parent) {
-    const std::string tasks = "/proc/" + std::to_string(parent) + "/task/";
-    const std::unique_ptr<DIR, int (*)(DIR*)> threads(opendir(tasks.c_str()), &closedir);
+    const std::string threads = threads_folder(parent);
     std::vector<pid_t> children;
-    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
-    while (const dirent* thread = threads ? readdir(threads.get()) : nullptr) {
-        std::ifstream list(tasks + thread->d_name + "/children");
+    for_each_id(threads, [&](pid_t thread) {
+        std::ifstream list(threads + std::to_string(thread) + "/children");
         for (pid_t child = 0; list >> child;)
             children.push_back(child);
-    }
+    });
     return children;
 }
 
@@ -94,9 +103,14 @@ pid_t parent_in_stat(const std::string& stat) {
     return parse_pid(std::string_view(stat).substr(name_end + state)).value_or(0);
 }
 
-bool is_running(pid_t pid) {
-    const char state = state_of(pid);
-    return state == 'R' || state == 'S' || state == 'D';
+// The main thread may have exited before the others, so its state is not enough.
+bool may_be_stopped(pid_t pid) {
+    bool stopped = false;
+    const bool visible = for_each_id(threads_folder(pid), [&](pid_t thread) {
+        const char state = state_of(thread);
+        stopped = stopped || state == 'T' || state == 't';
+    });
+    return visible ? stopped : kill(pid, 0) == 0 || errno == EPERM;
 }
 
 std::vector<pid_t> children_of(pid_t parent) {

@@ -14,9 +14,8 @@ namespace muster::process {
 // process name may contain any character.
 pid_t parent_in_stat(const std::string& stat);
 
-// Returns true if the process runs or sleeps. Returns false if it is stopped, has exited, or is
-// hidden from this user.
-bool is_running(pid_t pid);
+// Returns true if the process is stopped, or if /proc hides it from this user (hidepid).
+bool may_be_stopped(pid_t pid);
 
 // Returns the children of `parent` in no particular order.
 std::vector<pid_t> children_of(pid_t parent);

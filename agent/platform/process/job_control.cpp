@@ -46,7 +46,7 @@ void follow_stop(int report) {
     // The report can arrive after `fg`, and the shell would then see the job stop a second time.
     // The order leaves no gap: this check notices an earlier SIGCONT, and a later one cancels the
     // pending signal.
-    if (is_running(command)) {
+    if (!may_be_stopped(command)) {
         take_pending(stop_signal);
         return;
     }

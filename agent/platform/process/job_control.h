@@ -25,7 +25,7 @@ void discard_job_control();
 // Reports to `guard` that `stop_signal` has stopped `command`.
 void report_stop(pid_t guard, pid_t command, int stop_signal);
 
-// Stops this process until it is continued, unless the command is running again. `report` is the
+// Stops this process until it is continued, if the command is still stopped. `report` is the
 // value that came with command_stopped_signal. REQUIRES: block_job_control() has been called.
 void follow_stop(int report);
 

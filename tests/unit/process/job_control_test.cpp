@@ -33,7 +33,7 @@ public:
     }
     ~Job() {
         for (const pid_t pid : {command_, guard_})
-            if (pid > 0 && kill(pid, SIGKILL) == 0)
+            if (pid > 0 && waitpid(pid, nullptr, WNOHANG) == 0 && kill(pid, SIGKILL) == 0)
                 waitpid(pid, nullptr, 0);
     }
     Job(const Job&) = delete;
@@ -44,6 +44,12 @@ public:
         REQUIRE(waitpid(command_, nullptr, WUNTRACED) == command_);
     }
     void continue_command() const { kill(command_, SIGCONT); }
+    void kill_command(bool reap) const {
+        kill(command_, SIGKILL);
+        siginfo_t end{};
+        REQUIRE(waitid(P_PID, static_cast<id_t>(command_), &end, WEXITED | (reap ? 0 : WNOWAIT)) ==
+                0);
+    }
     void signal_guard(int signal) const { kill(guard_, signal); }
 
     // Reports a stop. Returns the signal that then stops the guard, or 0 if the guard keeps
@@ -88,6 +94,14 @@ TEST_CASE("Job control: a report that arrives after the command has continued st
     job.stop_command();
     job.continue_command();
     CHECK(job.report(signal) == 0);
+}
+
+TEST_CASE("Job control: a report that arrives after the command has exited stops nothing") {
+    const bool reaped = GENERATE(false, true);
+    Job job;
+    job.stop_command();
+    job.kill_command(reaped);
+    CHECK(job.report(SIGTTIN) == 0);
 }
 
 TEST_CASE("Job control: SIGSTOP stops the guard only if it follows Ctrl-Z") {
