@@ -12,23 +12,48 @@ namespace {
 
 constexpr std::array job_control_signals = {SIGTSTP, SIGTTIN, SIGTTOU};
 
-void mask_job_control(int how) {
-    sigset_t set;
-    sigemptyset(&set);
+// Consumes one of those signals and returns it, or returns 0 if none is pending.
+int take_job_control() {
     for (const int signal : job_control_signals)
-        sigaddset(&set, signal);
-    pthread_sigmask(how, &set, nullptr);
+        if (take_pending(signal))
+            return signal;
+    return 0;
+}
+
+// Lets a signal that raise() has left pending stop this process, and returns with it still blocked.
+//
+// Unblocking it for a moment is not enough. After `bg`, the terminal can send it again before this
+// process runs, and the shell would then see the job stop before the command has. Linux delivers
+// raised signals before those from other processes, in the order of their numbers. So a second
+// raised signal comes directly after the stop, and its handler's mask holds back all others.
+void deliver_raised(int stop_signal) {
+    static_assert(command_stopped_signal > SIGTTOU);
+    struct sigaction resume{};
+    resume.sa_handler = [](int) {};
+    sigfillset(&resume.sa_mask);
+    sigaction(command_stopped_signal, &resume, nullptr);
+    raise(command_stopped_signal);
+
+    sigset_t others;
+    sigfillset(&others);
+    sigdelset(&others, stop_signal);
+    sigdelset(&others, command_stopped_signal);
+    sigsuspend(&others);  // NOLINT(concurrency-mt-unsafe): one thread
 }
 
 }  // namespace
 
 void block_job_control() {
-    mask_job_control(SIG_BLOCK);
+    sigset_t set;
+    sigemptyset(&set);
+    for (const int signal : job_control_signals)
+        sigaddset(&set, signal);
+    pthread_sigmask(SIG_BLOCK, &set, nullptr);
 }
 
 void discard_job_control() {
-    for (const int signal : job_control_signals)
-        take_pending(signal);
+    while (take_job_control() != 0) {
+    }
 }
 
 // A pid has at most 22 bits, so both numbers fit into the signal's value.
@@ -38,20 +63,19 @@ void report_stop(pid_t guard, pid_t command, int stop_signal) {
 
 void follow_stop(int report) {
     const pid_t command = report / NSIG;
-    const int stop_signal = report % NSIG;
     // SIGSTOP alone, as from a debugger, is not job control. If it is the command's response to
-    // Ctrl-Z, the terminal's SIGTSTP is pending here already.
-    if (is_in(stop_signal, job_control_signals))
-        raise(stop_signal);
-    // The report can arrive after `fg`, and the shell would then see the job stop a second time.
-    // The order leaves no gap: this check notices an earlier SIGCONT, and a later one cancels the
-    // pending signal.
-    if (!may_be_stopped(command)) {
-        take_pending(stop_signal);
+    // Ctrl-Z, the terminal's SIGTSTP is pending here.
+    const int reported = report % NSIG;
+    const int stop_signal = is_in(reported, job_control_signals) ? reported : take_job_control();
+    if (stop_signal == 0)
         return;
-    }
-    mask_job_control(SIG_UNBLOCK);
-    mask_job_control(SIG_BLOCK);
+    // The command may have been continued since the report. This order leaves no gap: the check
+    // notices an earlier SIGCONT, and a later one cancels the raised signal.
+    raise(stop_signal);
+    if (may_be_stopped(command))
+        deliver_raised(stop_signal);
+    else
+        take_pending(stop_signal);
 }
 
 }  // namespace muster::process

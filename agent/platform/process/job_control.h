@@ -26,7 +26,8 @@ void discard_job_control();
 void report_stop(pid_t guard, pid_t command, int stop_signal);
 
 // Stops this process until it is continued, if the command is still stopped. `report` is the
-// value that came with command_stopped_signal. REQUIRES: block_job_control() has been called.
+// value that came with command_stopped_signal. REQUIRES: that signal is blocked, and
+// block_job_control() has been called.
 void follow_stop(int report);
 
 }  // namespace muster::process

@@ -56,6 +56,10 @@ public:
     // running.
     int report(int stop_signal) {
         report_stop(guard_, command_, stop_signal);
+        return next_stop();
+    }
+    // Returns the signal that next stops the guard, or 0 if the guard exits instead.
+    int next_stop() {
         int status = 0;
         REQUIRE(waitpid(guard_, &status, WUNTRACED) == guard_);
         if (WIFSTOPPED(status))
@@ -86,6 +90,18 @@ TEST_CASE("Job control: a guard stops with the signal that stopped its command")
     Job job;
     job.stop_command();
     CHECK(job.report(signal) == signal);
+}
+
+TEST_CASE("Job control: a guard that has just been continued waits for the next report") {
+    for (int round = 0; round < 20; ++round) {
+        Job job;
+        job.stop_command();
+        REQUIRE(job.report(SIGTTIN) == SIGTTIN);
+        // The second signal usually arrives before the guard runs again.
+        job.signal_guard(SIGCONT);
+        job.signal_guard(SIGTTIN);
+        REQUIRE(job.next_stop() == 0);
+    }
 }
 
 TEST_CASE("Job control: a report that arrives after the command has continued stops nothing") {
