@@ -56,6 +56,16 @@ else:
     os.kill(worker, signal.SIGWINCH)
     os.wait()
 """
+# Like top(1), this handles the terminal's stop signals and then sends itself SIGSTOP.
+SCREEN = """
+import os, signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTSTP])
+signal.signal(signal.SIGTTIN, lambda *_: os.kill(os.getpid(), signal.SIGSTOP))
+print("ready", flush=True)
+signal.sigwait([signal.SIGTSTP])
+os.kill(os.getpid(), signal.SIGSTOP)
+print(f"<{os.read(0, 100).decode().strip()}>")
+"""
 TRAP = 'trap \'echo "<trap>"; exit 3\' TERM INT QUIT\n'
 # The trap is slow, so that a request from the wrapper would reach the server first.
 GRACEFUL = 'trap \'sleep 0.3; kill -QUIT $(cat job.pid); wait; exit 3\' TERM\neval "$*"; wait'
@@ -70,6 +80,8 @@ FILES = {"server": f"exec {sys.executable} -S server.py", "server.py": SERVER,
                    'sleep 100 & echo $! >child; setsid sleep 100 & echo $! >daemon; echo ready; wait',
          "pid": 'echo $$ >pid.txt; exec "$@"',
          "orderly": f"#!{sys.executable} -S{ORDERLY}",
+         "screen": f"#!{sys.executable} -S{SCREEN}",
+         "pauser": '(while sleep 0.3 && kill -CONT $$; do :; done) 2>/dev/null & kill -STOP $$; echo "<resumed>"',
          "helper": HELPER, "sorter": f"{HELPER}\nprintf '<b>\\n<a>\\n' | tee >(sleep 0.5; sort >out) >/dev/null",
          "graceful": GRACEFUL, "job": 'echo $$ >job.pid; exec "$@"',
          "patient": 'trap \'trap "" TERM; echo "<trap>"; wait; exit 3\' TERM; ./orderly & wait',
@@ -155,6 +167,8 @@ BEHAVIOURS = {
                          ["next 0", *received(["INT"], "main", "worker")]),
     "Ctrl-Z, bg and fg": (["$W sh prompt\n", READY, CTRL_Z, PROMPT, 'echo "<$?>"; bg; wait %1; echo "<$?>"; fg\n',
                            see("<149>"), "again\n"], ["148", "149", "again", "0"]),
+    "a handled Ctrl-Z": (["$W ./screen\n", READY, CTRL_Z, PROMPT, 'bg; wait %1; echo "<stopped>"; fg\n',
+                          see("<stopped>"), "again\n"], ["stopped", "again", "0"]),
     "an ignored Ctrl-Z": (["$W env --ignore-signal=TSTP sh prompt\n", READY, CTRL_Z, "on\n"], ["on", "0"]),
     "signals": (signalled("", SIGNALS), received(SIGNALS, "main")),
     "signals without a terminal": (signalled(NO_TERMINAL, SIGNALS), received(SIGNALS, "main")),
@@ -231,6 +245,13 @@ def a_wrapped_command_behaves_like_the_bare_command(run):
     for name, (steps, expected) in BEHAVIOURS.items():
         for wrapper in WRAPPERS:
             check_behaviour(run, agent, wrapper, name, steps, expected)
+
+
+@case(needs="muster", budget=60)
+def sigstop_for_the_command_alone_does_not_stop_its_wrapper(run):
+    agent = sole_voter(run)
+    for wrapper in SUPERVISORS:
+        check_behaviour(run, agent, wrapper, "SIGSTOP", ["$W sh pauser\n"], ["resumed", "0"])
 
 
 @case(needs="muster", budget=240)

@@ -1,7 +1,5 @@
 #include "agent/platform/process/job_control.h"
 
-#include <array>
-
 #include "agent/platform/process/descendants.h"
 #include "agent/platform/process/group_witness.h"
 #include "swim/base/lookup.h"
@@ -9,16 +7,6 @@
 namespace muster::process {
 
 namespace {
-
-constexpr std::array job_control_signals = {SIGTSTP, SIGTTIN, SIGTTOU};
-
-// Consumes one of those signals and returns it, or returns 0 if none is pending.
-int take_job_control() {
-    for (const int signal : job_control_signals)
-        if (take_pending(signal))
-            return signal;
-    return 0;
-}
 
 // Lets a signal that raise() has left pending stop this process, and returns with it still blocked.
 //
@@ -52,8 +40,8 @@ void block_job_control() {
 }
 
 void discard_job_control() {
-    while (take_job_control() != 0) {
-    }
+    for (const int signal : job_control_signals)
+        take_pending(signal);
 }
 
 // A pid has at most 22 bits, so both numbers fit into the signal's value.
@@ -63,11 +51,9 @@ void report_stop(pid_t guard, pid_t command, int stop_signal) {
 
 void follow_stop(int report) {
     const pid_t command = report / NSIG;
-    // SIGSTOP alone, as from a debugger, is not job control. If it is the command's response to
-    // Ctrl-Z, the terminal's SIGTSTP is pending here.
-    const int reported = report % NSIG;
-    const int stop_signal = is_in(reported, job_control_signals) ? reported : take_job_control();
-    if (stop_signal == 0)
+    const int stop_signal = report % NSIG;
+    // Any process may send SIGURG.
+    if (!is_in(stop_signal, job_control_signals))
         return;
     // The command may have been continued since the report. This order leaves no gap: the check
     // notices an earlier SIGCONT, and a later one cancels the raised signal.

@@ -10,19 +10,20 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <csignal>
 
 namespace muster::process {
 
+inline constexpr std::array job_control_signals = {SIGTSTP, SIGTTIN, SIGTTOU};
 // The signal that carries a supervisor's report.
 inline constexpr int command_stopped_signal = SIGURG;
 
-// Blocks SIGTSTP, SIGTTIN and SIGTTOU.
 void block_job_control();
-// Discards those of them that are pending.
+// Discards the job control signals that are pending.
 void discard_job_control();
 
-// Reports to `guard` that `stop_signal` has stopped `command`.
+// Reports to `guard` that `stop_signal`, a job control signal, has stopped `command`.
 void report_stop(pid_t guard, pid_t command, int stop_signal);
 
 // Stops this process until it is continued, if the command is still stopped. `report` is the

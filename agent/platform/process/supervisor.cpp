@@ -302,10 +302,24 @@ private:
         const bool was_stopped = std::exchange(main_stopped_, WIFSTOPPED(status));
         if (!guard_.shares_group || guard_gone_ || getpgid(guard_.pid) != guard_.group)
             return;
-        if (main_stopped_)
-            report_stop(guard_.pid, main_, WSTOPSIG(status));
-        else if (was_stopped)
-            kill(guard_.pid, SIGCONT);
+        if (!main_stopped_) {
+            if (was_stopped)
+                kill(guard_.pid, SIGCONT);
+        } else if (const int cause = job_control_cause(WSTOPSIG(status)); cause != 0) {
+            report_stop(guard_.pid, main_, cause);
+        }
+    }
+
+    // Returns the job control signal that led to a stop, or 0. A program such as top(1) handles
+    // that signal and then sends itself SIGSTOP. SIGSTOP alone, as from a debugger, is not job
+    // control.
+    int job_control_cause(int stop_signal) {
+        if (stop_signal != SIGSTOP)
+            return stop_signal;
+        for (const int signal : job_control_signals)
+            if (was_sent_to_group(signal))
+                return signal;
+        return 0;
     }
 
     void on_main_changed(int status) {

@@ -120,14 +120,5 @@ TEST_CASE("Job control: a report that arrives after the command has exited stops
     CHECK(job.report(SIGTTIN) == 0);
 }
 
-TEST_CASE("Job control: SIGSTOP stops the guard only if it follows Ctrl-Z") {
-    const bool ctrl_z = GENERATE(false, true);
-    Job job;
-    if (ctrl_z)
-        job.signal_guard(SIGTSTP);
-    job.stop_command();
-    CHECK(job.report(SIGSTOP) == (ctrl_z ? SIGTSTP : 0));
-}
-
 }  // namespace
 }  // namespace muster::process
