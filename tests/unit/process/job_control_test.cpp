@@ -13,8 +13,7 @@ namespace {
 // A command and its guard. The guard handles one report and exits.
 class Job {
 public:
-    Job() {
-        command_ = fork();
+    Job() : command_(fork()) {
         REQUIRE(command_ >= 0);
         while (command_ == 0)
             pause();
@@ -81,7 +80,7 @@ private:
         _exit(0);
     }
 
-    pid_t command_ = -1;
+    const pid_t command_;
     pid_t guard_ = -1;
 };
 
