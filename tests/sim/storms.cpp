@@ -18,6 +18,7 @@
 #include <cstdio>
 #include <cstring>
 #include <fstream>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -116,22 +117,32 @@ struct Job {
     std::array<std::atomic<std::uint64_t>, lock_count_names.size()> lock_counts{};
 };
 
-constexpr unsigned timeout_seconds = 300;  // per seed; one normally takes under 0.1 s
+// Returns `count` new objects that forked processes share with their parent.
+template <typename T>
+T* new_shared(std::size_t count) {
+    void* const memory =
+        mmap(nullptr, sizeof(T) * count, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (memory == MAP_FAILED) {
+        std::perror("storms: cannot allocate shared memory");
+        _exit(2);
+    }
+    T* const objects = static_cast<T*>(memory);
+    std::uninitialized_value_construct_n(objects, count);
+    return objects;
+}
+
+constexpr unsigned timeout_seconds = 300;  // per seed, to catch a hang
 constexpr auto progress_every = std::chrono::seconds(10);
 
 class Jobs {
 public:
     Jobs(const StormArgs& wanted, const char* program)
-        : wanted_(wanted), program_(program), begin_(std::chrono::steady_clock::now()) {
-        void* const memory = mmap(nullptr, sizeof(Job) * wanted.jobs, PROT_READ | PROT_WRITE,
-                                  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-        if (memory == MAP_FAILED) {
-            std::perror("storms: no memory that its jobs can share");
-            _exit(2);
-        }
-        jobs_ = static_cast<Job*>(memory);
-        for (unsigned i = 0; i < wanted.jobs; ++i)
-            new (&jobs_[i]) Job;
+        : wanted_(wanted),
+          program_(program),
+          begin_(std::chrono::steady_clock::now()),
+          jobs_(new_shared<Job>(wanted.jobs)),
+          next_seed_(*new_shared<std::atomic<std::uint64_t>>(1)) {
+        next_seed_ = wanted.first;
     }
 
     // Returns whether every seed passed. On the first failure, prints the reason and stops the
@@ -166,12 +177,12 @@ public:
     }
 
 private:
-    // Runs in a child process.
+    // Runs in a child process. Each job takes the next free seed. With a fixed share, one job could
+    // get all the large clusters, because a seed's last digit chooses the size.
     [[noreturn]] void work(unsigned number) {
         Job& job = jobs_[number];
         auto next_line = begin_ + progress_every;
-        for (std::uint64_t seed = wanted_.first + number; seed <= wanted_.last;
-             seed += wanted_.jobs) {
+        for (std::uint64_t seed = next_seed_++; seed <= wanted_.last; seed = next_seed_++) {
             job.seed = seed;
             alarm(timeout_seconds);
             const StormReport report = wanted_.run(seed);
@@ -254,7 +265,8 @@ private:
     const StormArgs& wanted_;
     const char* program_;
     std::chrono::steady_clock::time_point begin_;
-    Job* jobs_ = nullptr;
+    Job* jobs_;
+    std::atomic<std::uint64_t>& next_seed_;
     std::vector<pid_t> processes_;  // 0 if the process has exited
 };
 
