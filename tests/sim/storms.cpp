@@ -141,9 +141,7 @@ public:
           program_(program),
           begin_(std::chrono::steady_clock::now()),
           jobs_(new_shared<Job>(wanted.jobs)),
-          next_seed_(*new_shared<std::atomic<std::uint64_t>>(1)) {
-        next_seed_ = wanted.first;
-    }
+          seeds_taken_(*new_shared<std::atomic<std::uint64_t>>(1)) {}
 
     // Returns whether every seed passed. On the first failure, prints the reason and stops the
     // other jobs.
@@ -177,12 +175,15 @@ public:
     }
 
 private:
-    // Runs in a child process. Each job takes the next free seed. With a fixed share, one job could
+    // Returns the lowest seed that no job has taken. With a fixed share of the seeds, one job could
     // get all the large clusters, because a seed's last digit chooses the size.
+    std::uint64_t take_seed() { return wanted_.first + seeds_taken_++; }
+
+    // Runs in a child process.
     [[noreturn]] void work(unsigned number) {
         Job& job = jobs_[number];
         auto next_line = begin_ + progress_every;
-        for (std::uint64_t seed = next_seed_++; seed <= wanted_.last; seed = next_seed_++) {
+        for (std::uint64_t seed = take_seed(); seed <= wanted_.last; seed = take_seed()) {
             job.seed = seed;
             alarm(timeout_seconds);
             const StormReport report = wanted_.run(seed);
@@ -266,7 +267,7 @@ private:
     const char* program_;
     std::chrono::steady_clock::time_point begin_;
     Job* jobs_;
-    std::atomic<std::uint64_t>& next_seed_;
+    std::atomic<std::uint64_t>& seeds_taken_;
     std::vector<pid_t> processes_;  // 0 if the process has exited
 };
 
