@@ -1,6 +1,9 @@
-"""The current build must honour the markers in the journals that 77ef786f stored. See marker_data.py."""
+"""The current build must honour the markers in the journals that releases stored. See marker_data.py."""
 import json
 import shutil
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
 
 from cases_data import check_includes
 from harness.agents import MusterAgent
@@ -11,20 +14,36 @@ from harness.enrolment import Admin, identity_of
 from harness.machine import Clock
 from harness.recorder import Recorder
 from harness.waiting import check, check_equal, wait_until
-from marker_data import FIXTURE, hooks_config
+from marker_data import hooks_config
 from record_data import CLOCK_OFFSET, wait_for_hook
 from stored_data import TIMEOUT, checksum, copy_data, data_directory, hook_status, muster
 
-FIXTURE_SHA256 = "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3256a3c80b640afb"
-EXPECTED = json.loads((FIXTURE / "expected.json").read_text())
+FIXTURE_SHA256 = {"77ef786f": "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3256a3c80b640afb",
+                  "d49eb274": "acf27553882872de7523dbe20846eab16fc3c0f11d68340b36775da73e219ac9"}
+FixtureCase = Callable[[Run, Path], None]
 
 
-def host_on_copy(cluster: Cluster, name: str) -> MusterAgent:
+def case_for_each_fixture(**options: Any) -> Callable[[FixtureCase], None]:
+    """Like `case`, but adds one case per release, whose name starts with stored_data_of_COMMIT."""
+    def mark(function: FixtureCase) -> None:
+        for commit in FIXTURE_SHA256:
+            def with_fixture(run: Run, commit: str = commit) -> None:
+                function(run, Path(__file__).resolve().parent / "data" / commit)
+            with_fixture.__name__ = f"stored_data_of_{commit}_{function.__name__}"
+            case(**options)(with_fixture)
+    return mark
+
+
+def reports_in(fixture: Path) -> dict[str, Any]:
+    return json.loads((fixture / "expected.json").read_text())
+
+
+def host_on_copy(fixture: Path, cluster: Cluster, name: str) -> MusterAgent:
     """Returns the host ten minutes later, at a new address. Its hooks now succeed."""
     config = hooks_config(Recorder(cluster.directory, f"{name}.calls").shell)
     agent = cluster.add("muster", name, config=config, data=True, profile="lan")
-    copy_data(FIXTURE / name, agent)
-    if (identity := FIXTURE / identity_of(agent).name).exists():
+    copy_data(fixture / name, agent)
+    if (identity := fixture / identity_of(agent).name).exists():
         shutil.copyfile(identity, identity_of(agent))
         identity_of(agent).chmod(0o600)
         Admin.use_identity(agent)
@@ -36,16 +55,17 @@ def events_of_calls(agent: MusterAgent, hook: str) -> list[str]:
     return [call["MUSTER_EVENT"].decode() for call in Recorder(agent.directory, f"{agent.name}.calls").calls(hook)]
 
 
-@case()
-def stored_data_of_77ef786f_is_the_one_that_the_release_wrote(run: Run) -> None:
-    check_equal(checksum(FIXTURE), FIXTURE_SHA256, "checksum of the fixture; restore tests/compat/data from Git")
+@case_for_each_fixture()
+def is_the_one_that_the_release_wrote(run: Run, fixture: Path) -> None:
+    check_equal(checksum(fixture), FIXTURE_SHA256[fixture.name],
+                "checksum of the fixture; restore tests/compat/data from Git")
 
 
-@case()
-def stored_data_of_77ef786f_keeps_the_history_and_the_dead_letters_across_two_starts(run: Run) -> None:
+@case_for_each_fixture()
+def keeps_the_history_and_the_dead_letters_across_two_starts(run: Run, fixture: Path) -> None:
     cluster = run.cluster()
-    for agent in [host_on_copy(cluster, name) for name in EXPECTED] * 2:
-        expected = EXPECTED[agent.start().name]
+    for agent in [host_on_copy(fixture, cluster, name) for name in reports_in(fixture)] * 2:
+        expected = reports_in(fixture)[agent.start().name]
         check_includes(muster(agent, "history")[:len(expected["history"])], expected["history"], "history")
         check_includes(muster(agent, "hooks", "list", "--dead"), expected["dead"], "dead letters")
         for pattern in ("*damaged*", "data-loss"):
@@ -53,19 +73,19 @@ def stored_data_of_77ef786f_keeps_the_history_and_the_dead_letters_across_two_st
         agent.kill()
 
 
-@case()
-def stored_data_of_77ef786f_has_an_overtaken_letter_whose_replay_is_followed_by_the_join(run: Run) -> None:
-    standby = host_on_copy(run.cluster(), "standby").start()
-    [overtaken] = [letter["seq"] for letter in EXPECTED["standby"]["dead"] if "overtaken_by" in letter]
+@case_for_each_fixture()
+def has_an_overtaken_letter_whose_replay_is_followed_by_the_join(run: Run, fixture: Path) -> None:
+    standby = host_on_copy(fixture, run.cluster(), "standby").start()
+    [overtaken] = [letter["seq"] for letter in reports_in(fixture)["standby"]["dead"] if "overtaken_by" in letter]
     muster(standby, "hooks", "replay", "notify", str(overtaken))
     wait_until(lambda: events_of_calls(standby, "notify")[:2] == ["member-failed", "member-join"], TIMEOUT,
                lambda: f"the failure and then the join: {events_of_calls(standby, 'notify')}")
 
 
-@case(budget=150)
-def stored_data_of_77ef786f_has_a_call_log_that_names_the_host_with_the_dead_letter(run: Run) -> None:
+@case_for_each_fixture(budget=150)
+def has_a_call_log_that_names_the_host_with_the_dead_letter(run: Run, fixture: Path) -> None:
     cluster = run.cluster()
-    leader, standby = (host_on_copy(cluster, name) for name in ("alive-peer", "standby"))
+    leader, standby = (host_on_copy(fixture, cluster, name) for name in ("alive-peer", "standby"))
     leader.start(standby.start())
     wait_until(lambda: hook_status(leader, "deploy").get("last_skipped"), 3 * TIMEOUT, "the missed event", every=0.25)
     wait_for_hook(leader, "deploy", waiting=0)
@@ -74,9 +94,9 @@ def stored_data_of_77ef786f_has_a_call_log_that_names_the_host_with_the_dead_let
     check_equal(events_of_calls(leader, "deploy") + events_of_calls(standby, "deploy"), [], "the calls")
 
 
-@case()
-def stored_data_of_77ef786f_reports_a_forgotten_member_only_to_a_watch_of_failures(run: Run) -> None:
-    agent = host_on_copy(run.cluster(), "newcomer").start()
+@case_for_each_fixture()
+def reports_a_forgotten_member_only_to_a_watch_of_failures(run: Run, fixture: Path) -> None:
+    agent = host_on_copy(fixture, run.cluster(), "newcomer").start()
     muster(agent, "event", "end")
 
     def leaves(on: str) -> list[str]:

@@ -3,8 +3,8 @@
     MUSTERD=RELEASE/musterd MUSTER=RELEASE/muster PYTHONPATH=tests/interop \\
         python3 -B tests/compat/marker_data.py OUTPUT
 
-OUTPUT must not exist. data/77ef786f was recorded from that commit and must never be replaced. Its keys were made for
-the recording and protect nothing. The hosts have no voters, and were killed.
+OUTPUT must not exist. data/77ef786f and data/d49eb274 were recorded from those commits and must never be replaced.
+Their keys were made for the recording and protect nothing. The hosts have no voters, and were killed.
 
     alive-peer/      the usual leader, which was down for all events
     standby/         the next leader, with dead letters for `deploy v1` and two failures, one of them overtaken
@@ -27,8 +27,6 @@ from harness.enrolment import form_enrolled, identity_of
 from harness.recorder import hook
 from record_data import RecordedAgent, output_argument, wait_for, wait_for_hook
 from stored_data import data_directory, muster
-
-FIXTURE = Path(__file__).resolve().parent / "data/77ef786f"
 
 
 def hooks_config(command: str) -> str:
