@@ -107,7 +107,7 @@ AgentStatus StatusController::summary() const {
     AgentStatus status;
     status.alive = reachability.alive;
     status.known = std::max(reachability.known, status.alive + agent_.driver.node().stats().failed);
-    status.joined = agent_.driver.node().start_phase() != StartPhase::Searching;
+    status.joined = has_view(agent_.driver.node().start_phase());
     status.shutting_down = agent_.shutdown.in_progress() || agent_.loop.stopped();
     status.overdue = agent_.loop.overdue();
     status.mode = election.mode;

@@ -1014,8 +1014,8 @@ std::vector<Option> all_options() {
          "`$TMPDIR`)."},
 
         {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>(),
-         "An agent with seeds reports readiness to systemd when it reaches another member, or "
-         "after this timeout. An agent with no seed but itself is ready at once."},
+         "An agent that is still looking for its cluster reports readiness to systemd after this "
+         "timeout."},
         {"service", "leave_on_shutdown", bool_field<&ServiceSettings::leave_on_shutdown>(),
          "Leave the cluster on SIGTERM and SIGINT. If false, they act like SIGUSR1, and other "
          "members report a stopped agent as failed."},

@@ -62,7 +62,8 @@ std::string StatusReporter::next(TimePoint now, const AgentStatus& agent_status)
     std::string message;
     if (stopping_)
         return message;
-    const bool late = now - started_ >= timeouts_.ready_timeout;
+    // By default, the agent stops looking for its cluster at the same time, and must do so first.
+    const bool late = now - agent_status.overdue - started_ >= timeouts_.ready_timeout;
     if (!ready_ && (agent_status.joined || late)) {
         ready_ = true;
         ready_alone_ = !agent_status.joined;

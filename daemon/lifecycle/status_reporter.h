@@ -1,7 +1,6 @@
 // Decides which sd_notify messages to send, and when, given the agent's status and the time. Pure.
 //
-// - READY is sent once the agent has met another member, immediately if there is no member to meet,
-//   or after `ready_timeout`.
+// - READY is sent once the agent has a view of its cluster, or after `ready_timeout`.
 // - STATUS is sent when it changes, at most once a second.
 // - WATCHDOG is sent twice per watchdog timeout, unless the agent's timers are overdue. The
 //   watchdog thus catches both a blocked event loop and one that runs without doing its work.
@@ -27,6 +26,8 @@ public:
     };
     StatusReporter(Timeouts timeouts, TimePoint started);
 
+    // Counts `ready_timeout` from `now`. Call when the agent has begun to look for its cluster.
+    void on_agent_started(TimePoint now) { started_ = now; }
     // Returns the message to send now, or an empty string if there is none.
     std::string next(TimePoint now, const AgentStatus& agent_status);
     // Call if the last message could not be sent. next() then repeats its contents.
@@ -42,7 +43,7 @@ public:
     std::string stopping(Duration timeout);
 
     bool ready() const { return ready_; }
-    // Returns true if READY was sent before any other member was met.
+    // Returns true if READY was sent before the agent had a view.
     bool ready_alone() const { return ready_alone_; }
 
 private:

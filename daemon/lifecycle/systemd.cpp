@@ -52,6 +52,7 @@ void SystemdService::wake_in(Duration time) const {
 void SystemdService::start(Agent& agent) {
     if (timer_ < 0)
         return;
+    reporter_.on_agent_started(TimePoint(monotonic()));
     agent.watch(timer_, [this, &agent] {
         std::uint64_t expired = 0;
         while (read(timer_, &expired, sizeof expired) == static_cast<ssize_t>(sizeof expired)) {

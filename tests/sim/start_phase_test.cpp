@@ -12,7 +12,7 @@ namespace {
 std::string served_by_first(Sim& sim) {
     const Node& node = sim.node(0);
     std::string served;
-    served += node.start_phase() != StartPhase::Searching ? " ready" : "";
+    served += has_view(node.start_phase()) ? " ready" : "";
     served += node.has_joined() ? " view" : "";
     served += node.feature<KvDriver>().accepts_writes() ? " writes" : "";
     served += node.feature<KvDriver>().is_ready() ? " reads" : "";
@@ -80,7 +80,7 @@ TEST_CASE("StartPhase: each situation serves what the manual says") {
     SECTION("rebooted alone, without other seeds") {
         start({0, 1}, {0});
         reboot_alone();
-        check("ready", all, StartPhase::AloneAfterRestart);
+        check("", all, StartPhase::AloneAfterRestart);
     }
     SECTION("started alone after a graceful leave, without seeds") {
         start({0}, {});
@@ -90,7 +90,7 @@ TEST_CASE("StartPhase: each situation serves what the manual says") {
         REQUIRE(sim.run_until([&] { return !sim.running(0); }, 1min));
         sim.kill(1);
         sim.boot(0);
-        check("ready", all, StartPhase::AloneAfterRestart);
+        check("", all, StartPhase::AloneAfterRestart);
     }
     SECTION("the survivor of two") {
         start({0, 1}, {0, 1});

@@ -622,6 +622,7 @@ def enrolled(w):
 
 
 case("the README's tour works after the install guide, also where the agent already runs")(tour.follow)
+case("a unit that is ordered after the agent reads the cluster's view despite a late link")(tour.start_behind_late_link)
 
 
 @case("a removal leaves the cluster, and a purge takes the state with it")

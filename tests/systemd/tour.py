@@ -1,12 +1,22 @@
 """Follows the install guide and then the README under a real systemd. The commands come from the README itself."""
 
+import json
 import re
+import time
 from pathlib import Path
 
-from machines import Failed, wait_until
+from machines import BRIDGE, Failed, output_of, wait_until
 
 README = (Path(__file__).resolve().parents[2] / "README.md").read_text()
 UNUSED_IDENTITY = "an identity that its agent does not use"
+READER = """[Unit]
+Requires=musterd.service
+After=musterd.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=sh -ec 'muster members --json > /root/members; muster leader --json > /root/leader'
+"""
 
 
 def block(text):
@@ -78,3 +88,24 @@ def follow(world):
     form_cluster(world)
     run_hook(world)
     use_socket(world)
+
+
+def start_behind_late_link(world):
+    """Continues with the tour's cluster. The switch forwards m2's packets only 4 s after its agent has started."""
+    host = world.m2
+    host.write("/etc/systemd/system/reader.service", READER)
+    host.run("systemctl", "daemon-reload")
+    host.run("muster", "wait", "--members", "3", "--timeout", "30s")
+    host.run("systemctl", "stop", "musterd")
+    output_of("ip", "link", "set", "vb-m2", "nomaster")
+    try:
+        host.run("systemctl", "start", "--no-block", "reader")
+        wait_until("the agent answers", lambda: host.status("muster", "members") == 0)
+        time.sleep(4)
+    finally:
+        output_of("ip", "link", "set", "vb-m2", "master", BRIDGE)
+    wait_until("the reader has finished", lambda: host.show("reader", "ActiveState") == "active")
+    members, leader = (json.loads(host.path(f"/root/{name}").read_text())[name] for name in ("members", "leader"))
+    if [each["status"] for each in members] != ["alive"] * 3 or leader != "m1":
+        raise Failed(f"the unit read the leader {leader} and the members {members}")
+    host.run("systemctl", "stop", "reader")

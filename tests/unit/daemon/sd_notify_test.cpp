@@ -160,6 +160,17 @@ TEST_CASE("StatusReporter: reports ready after joining") {
     CHECK(reports.next(at(20s), three_alive()).empty());
 }
 
+TEST_CASE("StatusReporter: the timeout does not overtake the agent's own wait for its cluster") {
+    StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    reports.on_agent_started(at(1s));
+    AgentStatus agent_status = three_alive();
+    agent_status.joined = false;
+    CHECK_THAT(reports.next(at(10s), agent_status), !Contains("READY"));
+    agent_status.overdue = 30ms;
+    CHECK_THAT(reports.next(at(11020ms), agent_status), !Contains("READY"));
+    CHECK_THAT(reports.next(at(11070ms), agent_status), Contains("READY=1"));
+}
+
 TEST_CASE("StatusReporter: reports ready after the timeout even without a join") {
     StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
     AgentStatus agent_status = three_alive();
