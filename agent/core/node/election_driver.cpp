@@ -108,6 +108,20 @@ bool ElectionDriver::knows_candidates() const {
     });
 }
 
+void ElectionDriver::restore(const Snapshot& snapshot) {
+    saved_term_ = snapshot.last_term;
+    for (const cluster::SavedMember& member : snapshot.members)
+        if (member.status == cluster::Status::Alive)
+            presumed_alive_.insert(member.name);
+}
+
+void ElectionDriver::stop_presuming_alive() {
+    if (presumed_alive_.empty())
+        return;
+    presumed_alive_.clear();
+    view_mode_cache_.reset();
+}
+
 void ElectionDriver::start(TimePoint now, Effects& effects) {
     if (setup_ && needs_election())
         create_election(now, effects);
@@ -430,7 +444,8 @@ LeaderStatus ElectionDriver::leader(TimePoint now) const {
 // Returns the choice of the voters or of the bully rule.
 LeaderStatus ElectionDriver::chosen_leader(TimePoint now) const {
     if (election_ || (setup_ && setup_->config.mode != Mode::Off)) {
-        LeaderStatus status = election_ ? election_->leader(now) : view_mode_leader();
+        const bool has_voters = election_ && election_->mode() == Mode::Quorum;
+        LeaderStatus status = has_voters ? election_->leader(now) : view_mode_leader();
         if (const cluster::Member* leader =
                 status.leader ? cluster_.members().find(*status.leader) : nullptr) {
             status.address = leader->endpoint;
@@ -472,7 +487,8 @@ LeaderStatus ElectionDriver::find_view_mode_leader() const {
         if (has_default_leader && member.meta.find("1v") == Bytes::npos)
             continue;
         if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta))) {
-            const MemberHint hint = make_hint(name, member, *tag);
+            MemberHint hint = make_hint(name, member, *tag);
+            hint.alive = hint.alive || (member.restored && presumed_alive_.contains(name));
             hints.update(hint);
             has_default_leader =
                 has_default_leader || (hint.alive && !hint.leaving && !hint.drained &&

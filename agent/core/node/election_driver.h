@@ -20,6 +20,7 @@
 #include "agent/core/election/setup.h"
 #include "agent/core/node/effects.h"
 #include "agent/core/node/leader_requests.h"
+#include "agent/core/node/snapshot.h"
 #include "swim/base/random.h"
 #include "swim/swim.h"
 
@@ -55,8 +56,11 @@ public:
 
     // ---- inputs ----
 
-    // Sets the last_term() of the previous run. Call before start().
-    void restore(const election::LastTerm& last) { saved_term_ = last; }
+    // Restores last_term(). Until stop_presuming_alive(), view mode also counts the members that
+    // were alive in the snapshot, or every booting host would name itself. Call before start().
+    void restore(const Snapshot& snapshot);
+    // Call once the node has stopped looking for its cluster.
+    void stop_presuming_alive();
     void start(TimePoint now, Effects& effects);
     // Handles an election message. Returns false if `message` is of another type.
     bool receive(TimePoint now, const swim::UserMessage& message, Effects& effects);
@@ -144,7 +148,8 @@ private:
     LeaderRequests requests_;
     mutable std::optional<ViewModeCache> view_mode_cache_;
     std::optional<election::Announcement> announcement_;
-    std::set<Bytes, std::less<>> forced_out_;  // members that were removed by force-leave
+    std::set<Bytes, std::less<>> forced_out_;      // members that were removed by force-leave
+    std::set<Bytes, std::less<>> presumed_alive_;  // see restore()
     bool joined_ = false;
     bool draining_ = false;
     TimePoint leave_deadline_ = never;

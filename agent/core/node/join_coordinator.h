@@ -93,6 +93,8 @@ public:
         return has_merged_state_ || (first_join_done_ && !state_follows_);
     }
     StartPhase phase() const;
+    // Returns true until the node has a view, but for at most startup_period.
+    bool is_looking() const { return !has_waited_ && !has_view(phase()); }
     // Like has_view(phase()). After startup_period, a new node also serves its own instances.
     bool serves_view() const;
     // Returns true if the node has had startup_period to be found, and all its seeds have answered.
@@ -149,14 +151,23 @@ private:
     std::optional<Seeds> waiting_seeds_;
     TimePoint seeds_wait_until_{};
     TimePoint wait_ends_ = never;
-    bool has_waited_ = false;
-    bool is_invited_ = false;
+
+    // The following flags determine phase(). These three describe how the run began. Only
+    // `rejoin_skipped_` changes later, if the seeds turn out to lead to the former cluster.
+    bool is_invited_ = false;       // see start()
     bool remembers_peers_ = false;  // other members were present when the previous run ended
-    bool rejoin_skipped_ = false;
-    bool has_met_peer_ = false;  // has exchanged state with another member, whichever side began
-    bool first_join_done_ = false;
+    bool rejoin_skipped_ = false;   // set whenever `left_behind_` has members, and may outlast them
+
+    // These record progress, and are never cleared. `has_merged_state_` implies `has_met_peer_` and
+    // `first_join_done_`, but not the reverse. A node that rejoins has met its peers in an earlier
+    // run. A first join can be done before the merge, which `state_follows_` then announces.
+    // `has_waited_` is independent of the others.
+    bool has_waited_ = false;        // startup_period has passed
+    bool has_met_peer_ = false;      // has exchanged state with a member, whichever side began
+    bool first_join_done_ = false;   // see first_join_done()
     bool state_follows_ = false;     // a push/pull has completed before its user state was merged
     bool has_merged_state_ = false;  // this run has merged another member's user state
+
     std::uint64_t push_pulls_ = 0;
     std::uint64_t push_pulls_failed_ = 0;
 };
