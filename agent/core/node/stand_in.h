@@ -27,6 +27,10 @@ public:
     void notify(TimePoint now, swim::Output& out);
 
 private:
+    // Returns true if this node is isolated, and so many others may be that their notices would get
+    // the leader held out.
+    bool may_be_one_of_many() const;
+
     swim::Swim& swim_;
     const cluster::Cluster& cluster_;
     const ElectionDriver& election_;
