@@ -12,7 +12,7 @@ namespace muster::swim {
 
 struct NameHolder {
     Endpoint address;
-    // When a push/pull showed that the name was free. It is nullopt while the name is held.
+    // When this node concluded that the name was free. It is nullopt while the name is held.
     std::optional<TimePoint> released_at;
 };
 
