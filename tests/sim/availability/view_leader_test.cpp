@@ -2,8 +2,10 @@
 // (docs/internals/events.md, "A leader without voters").
 #include "agent/features/history/leader_tracker.h"
 #include "swim/address_change.h"
+#include "swim/base/startup.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/availability/small_cluster.h"
+#include "tests/sim/settings.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -42,6 +44,37 @@ private:
     Sim& sim_;
     std::map<std::pair<HostId, RunId>, history::LeaderTracker> trackers_;
     Hosts hosts_;
+};
+
+// For a while, each host changes a tag, its service's health or a shared setting every few seconds.
+// Like a refutation, such a change can raise the host's incarnation.
+class Changes {
+public:
+    explicit Changes(Sim& sim) : sim_(sim), settings_(sim), random_(sim.seed()) {}
+
+    void make_for(Duration length) {
+        for (HostId host = 0; host < sim_.size(); ++host)
+            for (Duration at = random_.below(2s); at < length; at += random_.below(4s))
+                sim_.after(at, [this, host] { make_one(host); });
+    }
+
+private:
+    void make_one(HostId host) {
+        if (!sim_.running(host))
+            return;
+        const std::string value = std::to_string(random_.next());
+        const std::uint64_t kind = random_.below(3);
+        if (kind == 0)
+            sim_.set_tags(host, {{"version", value}});
+        else if (kind == 1)
+            sim_.set_services(host, {{{.name = {"web"}, .port = 80, .up = random_.chance(0.5)}}});
+        else if (settings_.driver(host).accepts_writes())
+            REQUIRE(settings_.write(host, "release", value));
+    }
+
+    Sim& sim_;
+    Settings settings_;
+    Random random_;
 };
 
 // Starts a cluster with seeds, in which host 0 leads.
@@ -104,11 +137,39 @@ TEST_CASE("View leader: the last claim after an outage is the leader's") {
     CHECK(claims.hosts().empty());
 }
 
+TEST_CASE("View leader: changes on both sides of an outage do not cost it the last claim") {
+    Sim sim{GENERATE(from_range(seeds(12))), SmallCluster::options()};
+    const std::size_t size = GENERATE(range(2U, 7U));
+    const HostId absent = GENERATE(0U, 1U);
+    Random random(sim.seed() * 100 + size * 2 + absent);
+    const Duration length = 4s + random.below(random.chance(0.5) ? 4s : 16s);
+    const std::string outage = std::array{"cut", "cut", "pause", "suspend"}.at(random.below(4));
+    const bool is_slow = random.chance(0.25);
+    CAPTURE(size, absent, outage, length / 1ms, is_slow);
+    if (is_slow)
+        sim.network().link() = {.delay_min = 280ms, .delay_mean = 300ms};
+    Claims claims(sim);
+    Changes changes(sim);
+    form(sim, size);
+    claims.clear();
+    changes.make_for(length + 3s);
+    interrupt(sim, absent, outage, length);
+    sim.run_for(40s);
+    sim.settle(repair);
+    CHECK((claims.hosts().empty() || claims.hosts().back() == 0));
+    claims.clear();
+    changes.make_for(10s);
+    sim.run_for(15s);
+    CHECK(claims.hosts().empty());
+}
+
 TEST_CASE("View leader: a follower that pauses briefly causes no claim") {
     Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
     Claims claims(sim);
+    Changes changes(sim);
     form(sim, GENERATE(2U, 3U));
     claims.clear();
+    changes.make_for(GENERATE(0s, 50s));
     for (int i = 0; i < 5; ++i) {
         interrupt(sim, 1, "pause", 2500ms);
         sim.run_for(8s);
@@ -135,6 +196,36 @@ TEST_CASE("View leader: nine isolated hosts that return one by one do not get it
     CHECK(sim.converged());
     CHECK(sim.node(0).stats().refutations <= 2);
     for (HostId host = 1; host < 10; ++host)
+        CHECK(sim.first(host, 0, Status::Failed, repaired) == never);
+    CHECK(claims.hosts().back() == 0);
+}
+
+TEST_CASE("View leader: isolated groups that return in turn do not get it held out") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    const auto [size, group_size] =
+        GENERATE(table<HostId, HostId>({{6, 1}, {10, 1}, {10, 2}, {11, 2}}));
+    const Duration spacing = 1s + Random(sim.seed()).below(2s);
+    CAPTURE(size, group_size, spacing / 1ms);
+    Claims claims(sim);
+    Changes changes(sim);
+    form(sim, size);
+    std::vector<Hosts> groups((size + group_size - 1) / group_size);
+    for (HostId host = 0; host < size; ++host)
+        groups[(host + size % group_size) / group_size].push_back(host);
+    sim.network().partition(groups);
+    changes.make_for(sim.seed() % 2 == 0 ? 0s : 50s);
+    sim.run_for(40s);
+    const TimePoint repaired = sim.now();
+    while (groups.size() > 1) {
+        groups[0].insert(groups[0].end(), groups.back().begin(), groups.back().end());
+        groups.pop_back();
+        sim.heal();
+        sim.network().partition(groups);
+        sim.run_for(spacing);
+    }
+    sim.run_for(30s);
+    sim.settle(repair);
+    for (HostId host = 1; host < size; ++host)
         CHECK(sim.first(host, 0, Status::Failed, repaired) == never);
     CHECK(claims.hosts().back() == 0);
 }
@@ -236,6 +327,43 @@ TEST_CASE("View leader: a copy of the leader never leads, and the original keeps
     CHECK(claims.hosts().empty());
 }
 
+TEST_CASE("View leader: a copy does not lead beside its original when their only peer dies") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    form(sim, 2);
+    const HostId clone = sim.add();
+    sim.config(clone).swim.name = sim.name(0);
+    sim.set_seeds(clone, {1});
+    if (GENERATE(false, true))
+        sim.copy_disk(0, clone);
+    sim.boot(clone);
+    REQUIRE(sim.run_until([&] { return sim.node(clone).name_holder().has_value(); }, 10s));
+    sim.kill(1);
+    CHECK_FALSE(sim.run_until([&] { return sim.running(clone) && sim.leader(clone).self; }, 3min));
+    CHECK(sim.leader(0).self);
+}
+
+TEST_CASE("View leader: a rebuilt host leads if its only peer dies before accepting it") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    const HostId rebuilt = GENERATE(0U, 1U);
+    const HostId peer = 1 - rebuilt;
+    Claims claims(sim);
+    form(sim, 2);
+    sim.kill(rebuilt);
+    REQUIRE(sim.run_until([&] { return sim.all_see(rebuilt, Status::Failed); }, 1min));
+    const HostId survivor = sim.add();
+    sim.config(survivor).swim.name = sim.name(rebuilt);
+    sim.set_seeds(survivor, {peer});
+    sim.boot(survivor);
+    sim.run_for(5s);
+    REQUIRE(sim.node(survivor).name_holder());
+    sim.kill(peer);
+    claims.clear();
+    sim.run_for(20s);
+    CHECK(claims.hosts().empty());
+    sim.run_for(30s);
+    CHECK(claims.hosts() == Hosts{survivor});
+}
+
 TEST_CASE("View leader: the replacement of a dead leader leads once its name is free") {
     Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
     Claims claims(sim);
@@ -260,8 +388,10 @@ TEST_CASE("View leader: a leader that moves keeps its command, and makes the las
     const bool runs_command = GENERATE(false, true);
     CAPTURE(size, runs_command);
     Claims claims(sim);
+    Changes changes(sim);
     form(sim, size);
     claims.clear();
+    changes.make_for(GENERATE(0s, 10s));
     REQUIRE((!runs_command || is_granted_lease(sim, 0)));
     sim.move(0);
     sim.set_advertise(0, sim.endpoint(0));
@@ -302,7 +432,9 @@ TEST_CASE("View leader: a leader that is held out leads again if the others die"
 
 TEST_CASE("View leader: a follower that moves keeps naming its leader") {
     Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Changes changes(sim);
     form(sim, GENERATE(2U, 3U));
+    changes.make_for(GENERATE(0s, 10s));
     sim.move(1);
     sim.set_advertise(1, sim.endpoint(1));
     CHECK_FALSE(sim.run_until([&] { return sim.leader(1).leader != sim.name(0); }, 30s));
@@ -312,7 +444,9 @@ TEST_CASE("View leader: a follower that moves keeps naming its leader") {
 TEST_CASE("View leader: an ordinary start leads at once, and claims the role once") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     Claims claims(sim);
+    Changes changes(sim);
     form(sim, GENERATE(2U, 3U));
+    changes.make_for(GENERATE(0s, 10s));
     sim.stop_for_restart(0);
     claims.clear();
     sim.boot(0);
@@ -320,6 +454,85 @@ TEST_CASE("View leader: an ordinary start leads at once, and claims the role onc
     CHECK(is_granted_lease(sim, 0));
     sim.run_for(1min);
     CHECK(claims.hosts() == Hosts{0});
+}
+
+TEST_CASE("View leader: a host that boots behind a late link keeps naming its leader") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const std::string reason = GENERATE("name", "priority", "drain");
+    const HostId leader = reason == "name" ? 0 : 1;
+    const HostId booting = GENERATE(0U, 1U);
+    const bool is_clean = GENERATE(false, true);
+    CAPTURE(reason, booting, is_clean);
+    for (HostId host = 0; host < 2 + sim.seed() % 2; ++host) {
+        election::Config& config = sim.config(sim.add()).election->config;
+        config.has_priority = reason == "priority";
+        config.priority = host == leader ? 9 : 1;
+        sim.config(host).cluster.rejoin_after_leave = true;
+        sim.boot(host);
+        if (host > 0)
+            sim.join(host, {0});
+    }
+    if (reason == "drain")
+        sim.drain(0, Duration::max());
+    sim.run_for(30s);
+    is_clean ? static_cast<void>(sim.leave(booting)) : sim.kill(booting);
+    sim.run_for(20s);
+    sim.network().block_host(booting, /*in=*/true, /*out=*/true);
+    sim.boot(booting);
+    const auto is_wrong = [&] { return sim.leader(booting).leader != sim.name(leader); };
+    const auto is_ready = [&] { return has_view(sim.node(booting).start_phase()); };
+    CHECK_FALSE(sim.run_until([&] { return is_wrong() || is_ready(); }, 4s));
+    CHECK(is_granted_lease(sim, booting) == (booting == leader));
+    sim.heal();
+    REQUIRE(sim.run_until([&] { return is_wrong() || is_ready(); }, 5s));
+    CHECK(sim.node(booting).stats().alive == sim.size());
+    CHECK_FALSE(sim.run_until(is_wrong, 15s));
+}
+
+TEST_CASE("View leader: the first host to boot after a power cut leads when it stops looking") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, 2);
+    sim.kill(0);
+    sim.kill(1);
+    claims.clear();
+    sim.boot(1);
+    sim.run_for(startup_period - 1ms);
+    CHECK(sim.leader(1).leader == sim.name(0));
+    sim.run_for(2ms);
+    CHECK(has_view(sim.node(1).start_phase()));
+    CHECK(is_granted_lease(sim, 1));
+    CHECK(claims.hosts() == Hosts{1});
+}
+
+TEST_CASE("View leader: a host whose leader had left or failed is ready and leads at once") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    sim.start(2);
+    GENERATE(false, true) ? sim.kill(0) : static_cast<void>(sim.leave(0));
+    sim.run_for(1min);
+    sim.restart(1);
+    CHECK(has_view(sim.node(1).start_phase()));
+    CHECK(is_granted_lease(sim, 1));
+}
+
+TEST_CASE("View leader: a restarted host drops its dead leader as soon as it has a view") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    form(sim, 3);
+    sim.kill(0);
+    sim.kill(1);
+    sim.run_for(1min);
+    sim.boot(1);
+    REQUIRE(sim.run_until([&] { return has_view(sim.node(1).start_phase()); }, 1s));
+    CHECK(sim.leader(1).self);
+}
+
+TEST_CASE("View leader: a host that boots among voters presumes no leader") {
+    Sim sim{GENERATE(from_range(seeds(1))), SmallCluster::options()};
+    const SmallCluster cluster(sim, 2);
+    REQUIRE(sim.leader(0).self);
+    sim.cut_off(1);
+    sim.restart(1);
+    CHECK_FALSE(sim.run_until([&] { return sim.leader(1).leader.has_value(); }, 15s));
 }
 
 TEST_CASE("View leader: a host without a network leads only after its wait for the address") {
