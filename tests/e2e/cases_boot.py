@@ -361,3 +361,74 @@ def a_tentative_ipv6_address_is_not_advertised(run: Run) -> None:
     check_equal(agent.table()[agent.name][0], "127.0.0.1", "the advertised address")
     world.switch.run("ip", "link", "set", "port1", "up")
     wait_for_join_call(agent, agent, host.ipv6)
+
+
+def form_ipv6_cluster(run: Run) -> tuple[World, Cluster]:
+    """Forms a cluster of three hosts that have only IPv6. The last has `interface`."""
+    world, cluster = run.closing(World(3)), run.cluster()
+    for host, flags in zip(world.hosts, ([], [], ["--interface=eth0"])):
+        host.run("ip", "-4", "addr", "flush", "dev", "eth0")
+        host.run("sysctl", "-q", "net.ipv6.conf.eth0.accept_dad=1", "net.ipv6.conf.eth0.dad_transmits=2")
+        add_agent(cluster, host, *flags).ip = host.ipv6
+    form_enrolled(cluster.agents)
+    cluster.converge()
+    return world, cluster
+
+
+def restart_ipv6(host: Host, flags: str = "") -> str:
+    """Gives the host its address again, and returns a second one that is usable at once."""
+    second = host.ipv6.replace("::", "::bad:")
+    host.run("ip", "-batch", "-", stdin=f"addr flush dev eth0 scope global\naddr add {host.ipv6}/64 dev eth0 {flags}\n"
+                                        f"addr add {second}/64 dev eth0 nodad\n")
+    return second
+
+
+@case(budget=150, needs="root")
+def a_host_with_two_ipv6_addresses_keeps_its_own_while_that_is_tentative(run: Run) -> None:
+    world, cluster = form_ipv6_cluster(run)
+    first, automatic, confined = cluster.agents
+
+    def check_return(agent: MusterAgent) -> None:
+        wait_until(lambda: "tentative" not in hosts[agent].run("ip", "addr"), 20, "the end of the detection")
+        wait_for_return(cluster, agent)
+        for observer in (first, agent):
+            check_equal({address for _, address in calls(observer, agent)}, {host_port(agent.ip)},
+                        f"the addresses of {agent} on {observer}")
+        check("advertised address changed" not in agent.log(), f"{agent} has not moved")
+
+    hosts = dict(zip(cluster.agents, world.hosts))
+    for agent in (automatic, confined):
+        restart_ipv6(hosts[agent])
+        check_return(agent)
+        for flags in ("", "nodad"):
+            agent.terminate()
+            restart_ipv6(hosts[agent], flags)
+            check_return(agent.start())
+    automatic.terminate()
+    remove_addresses(hosts[automatic])
+    restart_ipv6(hosts[automatic.start()])
+    check_return(automatic)
+
+
+@case(budget=120, needs="root")
+def a_previous_ipv6_address_that_proves_to_be_a_duplicate_is_dropped(run: Run) -> None:
+    world, cluster = form_ipv6_cluster(run)
+    for agent, host in zip(cluster.agents[1:], world.hosts[1:]):
+        agent.terminate()
+        world.switch.run("ip", "addr", "add", f"{host.ipv6}/64", "dev", "br0", "nodad")
+        agent.ip = restart_ipv6(host)
+        wait_for_return(cluster, agent.start())
+
+
+@case(budget=120, needs="root")
+def an_interface_returns_from_a_virtual_address_when_its_lease_is_back(run: Run) -> None:
+    world, cluster = run.closing(World(2)), run.cluster()
+    first, agent = (add_agent(cluster, host, "--interface=eth0") for host in world.hosts)
+    host, virtual = world.hosts[1], f"{world.network}.100"
+    host.run("sysctl", "-q", "net.ipv4.conf.eth0.promote_secondaries=1")
+    grant_lease(host, virtual)
+    form_enrolled(cluster.agents)
+    host.run("ip", "addr", "del", f"{host.ip}/24", "dev", "eth0")
+    wait_for_join_call(first, agent, virtual)
+    grant_lease(host, host.ip)
+    wait_for_join_call(first, agent, host.ip)

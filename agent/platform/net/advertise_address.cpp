@@ -47,12 +47,13 @@ AdvertiseFacts AdvertiseAddress::facts() const {
                                          [](const Endpoint& seed) { return !seed.is_loopback(); });
     facts.remembered = remembered_;
     facts.may_await = may_await_;
+    if (is_automatic() || may_await_)
+        facts.own = host_addresses(may_await_ && remembered_ ? *remembered_ : choice().endpoint);
     if (!is_automatic())
         return facts;
     facts.prefer_ipv4 = prefer_ipv4_;
     facts.joined_at = joined_at_;
     facts.seeds_pending = seeds_pending_;
-    facts.own = host_addresses();
     const std::vector<Endpoint> own = ips_of(facts.own);
     std::vector<Endpoint> targets = seeds_;
     // The route to this agent itself does not show how peers reach it.

@@ -26,6 +26,7 @@ struct HostAddress {
     unsigned prefix = 0;         // the length of the network prefix in bits; 0 if it is unknown
     bool has_carrier = true;
     Kind kind = Kind::Stable;
+    bool is_tentative = false;  // unusable until duplicate address detection ends
 
     std::string_view device() const;  // `interface` without an alias's suffix
     bool is_on(std::string_view name) const { return interface == name || device() == name; }

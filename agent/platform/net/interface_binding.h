@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "agent/platform/net/host_address.h"
 
@@ -13,6 +14,16 @@ struct InterfaceBinding {
     std::string name;  // of a device or an alias
     bool prefer_ipv4 = true;
     HostAddress bound;
+    // The address that `bound` has replaced. The agent returns to it when it is back.
+    std::optional<HostAddress> lost = {};
+    // The addresses that the host had beside the agent's own. One of them can replace it, but may
+    // be a virtual IP address, so the agent never returns to it.
+    std::vector<HostAddress> others = {};
+
+    // Updates `others`. Call whenever the host's addresses may have changed.
+    void observe(std::span<const HostAddress> own);
+    // Records that the sockets have moved to `next`.
+    void move_to(const HostAddress& next);
 
     // Returns the interface's most suitable address among the host's, or nullopt if it has none.
     std::optional<HostAddress> best(std::span<const HostAddress> own) const;

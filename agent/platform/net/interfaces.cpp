@@ -98,8 +98,8 @@ void apply_address_message(BytesView message, std::vector<HostAddress>& addresse
     // The same bits have other meanings in IPv4.
     const unsigned flags = info.ifa_family == AF_INET6 ? info.ifa_flags : 0U;
     // An address is unusable until duplicate address detection ends, unless it is optimistic.
-    const bool is_tentative = (flags & (IFA_F_TENTATIVE | IFA_F_OPTIMISTIC)) == IFA_F_TENTATIVE;
-    if (is_tentative || (flags & IFA_F_DADFAILED) != 0)
+    address->is_tentative = (flags & (IFA_F_TENTATIVE | IFA_F_OPTIMISTIC)) == IFA_F_TENTATIVE;
+    if ((flags & IFA_F_DADFAILED) != 0)
         addresses.erase(address);
     else if (info.ifa_scope >= RT_SCOPE_HOST)
         address->kind = HostAddress::Kind::HostLocal;
@@ -173,9 +173,13 @@ std::vector<Endpoint> own_addresses() {
     return addresses;
 }
 
-std::vector<HostAddress> host_addresses() {
+std::vector<HostAddress> host_addresses(const Endpoint& in_use) {
     std::vector<HostAddress> addresses = list_addresses();
     apply_scopes_and_flags(addresses);
+    // Without a carrier, an address stays tentative indefinitely.
+    std::erase_if(addresses, [&](const HostAddress& each) {
+        return each.is_tentative && !(each.has_carrier && each.ip.same_host(in_use));
+    });
     classify(addresses);
     return addresses;
 }

@@ -24,7 +24,8 @@ std::optional<Endpoint> default_source_ipv6();
 // Returns the addresses (with port 0) of all interfaces that are up, except IPv6 link-local ones.
 std::vector<Endpoint> own_addresses();
 // Returns the same addresses with their interfaces and kinds, except tentative and duplicate ones.
-std::vector<HostAddress> host_addresses();
+// `in_use` is included while duplicate address detection runs, because it is about to return.
+std::vector<HostAddress> host_addresses(const Endpoint& in_use = {});
 
 // Returns false if the kernel has no IPv6, or this process may not use it.
 bool has_ipv6();

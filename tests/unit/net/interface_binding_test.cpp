@@ -1,5 +1,6 @@
 #include "agent/platform/net/interface_binding.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 
 using namespace muster;
@@ -81,4 +82,54 @@ TEST_CASE("InterfaceBinding: keeps a deprecated address while members can reach 
     own.back().kind = net::HostAddress::Kind::Temporary;
     const std::vector<Endpoint> peers{ip("2001:db8:a::1")};
     CHECK_FALSE(binding.replacement(own, peers, /*has_contact=*/true));
+}
+
+TEST_CASE("InterfaceBinding: returns to its lease, but not to a virtual IP address") {
+    const bool has_contact = GENERATE(false, true);
+    const auto address = [](int host) {
+        return net::HostAddress{*Endpoint::parse("10.0.0." + std::to_string(host), 0), "eth0", 24};
+    };
+    net::InterfaceBinding binding{"eth0", /*prefer_ipv4=*/true, address(2)};
+    // Takes the last bytes of the addresses in the kernel's order, and returns the bound one's.
+    const auto bound_among = [&](const std::vector<int>& hosts) {
+        std::vector<net::HostAddress> own(hosts.size());
+        std::transform(hosts.begin(), hosts.end(), own.begin(), address);
+        net::classify(own);
+        for (int check = 0; check < 2; ++check) {
+            binding.observe(own);
+            if (const auto next = binding.replacement(own, {}, has_contact))
+                binding.move_to(*next);
+        }
+        return static_cast<int>(binding.bound.ip.ip().back());
+    };
+    const auto check_brief_losses = [&](int lease) {
+        for (int round = 0; round < 2; ++round) {
+            CHECK(bound_among({lease, 100}) == lease);
+            CHECK(bound_among({100}) == 100);
+            CHECK(bound_among({100, lease}) == lease);
+            CHECK(bound_among({lease}) == lease);
+        }
+    };
+    check_brief_losses(2);
+    SECTION("a new lease") {
+        CHECK(bound_among({}) == 2);
+    }
+    SECTION("a new lease after the virtual address has stood in") {
+        CHECK(bound_among({2, 100}) == 2);
+        CHECK(bound_among({100}) == 100);
+    }
+    CHECK(bound_among({9}) == 9);
+    check_brief_losses(9);
+}
+
+TEST_CASE("InterfaceBinding: does not return to a link-local or deprecated address") {
+    using Kind = net::HostAddress::Kind;
+    const auto ip = [](const char* text) { return *Endpoint::parse(text, 0); };
+    const bool is_ipv4 = GENERATE(false, true);
+    net::HostAddress former{ip(is_ipv4 ? "169.254.0.3" : "fd00::3"), "eth0", 16, true,
+                            is_ipv4 ? Kind::LinkLocal : Kind::Stable};
+    net::InterfaceBinding binding{"eth0", /*prefer_ipv4=*/true, former};
+    binding.move_to({ip(is_ipv4 ? "10.0.0.3" : "fd00::9"), "eth0", 16});
+    former.kind = is_ipv4 ? Kind::LinkLocal : Kind::Temporary;
+    CHECK_FALSE(binding.replacement(std::vector{former, binding.bound}, {}, /*has_contact=*/true));
 }
