@@ -5,6 +5,7 @@
 
 #include "agent/controllers/completions.h"
 #include "agent/controllers/pending_join.h"
+#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -33,6 +34,24 @@ NodeDriver::Done MemberController::after_snapshot(NodeDriver::Done done) {
     };
 }
 
+// If only one side has a former address, the other keeps trying. If both do, neither has a live
+// member to try.
+std::string MemberController::former_address_warning(const std::vector<Endpoint>& peers) const {
+    for (const NameConflict& claim : health_.name_conflicts()) {
+        if (claim.name != self() && is_in(claim.other.plain(), peers)) {
+            return "the join has not taken effect yet: this agent still has the name " +
+                   claim.name + " at " + claim.ours.plain().to_string() +
+                   ", and the peer may have this agent's name at a former address too. If the "
+                   "hosts have moved, repeat the join in a minute; otherwise see `muster doctor`";
+        }
+    }
+    if (const auto& holder = node().name_holder(); holder && !holder->released_at) {
+        return "the join has not taken effect yet: the peer still has this agent's name at " +
+               holder->address.to_string() + " (see `muster doctor`)";
+    }
+    return {};
+}
+
 void MemberController::join(std::vector<std::string> seeds, bool replay,
                             std::function<void(api::JoinOutcome)> done) {
     discovery_.resolve(
@@ -44,6 +63,8 @@ void MemberController::join(std::vector<std::string> seeds, bool replay,
             driver_.submit(after_snapshot([this, pending, done](const RequestDone& result) {
                                api::JoinOutcome outcome = pending->outcome(result);
                                outcome.is_lasting = node().rejoins_after_leave();
+                               if (outcome.joined > 0)
+                                   outcome.warning = former_address_warning(pending->peers());
                                done(std::move(outcome));
                            }),
                            &Node::join, pending->peers(), replay);

@@ -3,6 +3,7 @@
 
 #include "agent/frontends/api/backend/members.h"
 #include "agent/runtime/discovery.h"
+#include "agent/runtime/health_monitor.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/shutdown.h"
@@ -13,13 +14,15 @@ namespace muster {
 class MemberController final : public api::MemberBackend {
 public:
     MemberController(EventLoop& loop, NodeDriver& driver, Discovery& discovery, Shutdown& shutdown,
-                     store::Snapshotter& snapshotter, ReplyBarrier& barrier)
+                     store::Snapshotter& snapshotter, ReplyBarrier& barrier,
+                     const HealthMonitor& health)
         : loop_(loop),
           driver_(driver),
           discovery_(discovery),
           shutdown_(shutdown),
           snapshotter_(snapshotter),
-          barrier_(barrier) {}
+          barrier_(barrier),
+          health_(health) {}
 
     std::uint64_t index() const override { return node().index(); }
     void list(std::vector<MemberView>& out) const override { node().members(out); }
@@ -40,6 +43,8 @@ private:
     const Node& node() const { return driver_.node(); }
     // Returns a completion that delays a success until the snapshot is written.
     NodeDriver::Done after_snapshot(NodeDriver::Done done);
+    // Returns a warning if a former address keeps this agent and one of `peers` apart, or "".
+    std::string former_address_warning(const std::vector<Endpoint>& peers) const;
 
     EventLoop& loop_;
     NodeDriver& driver_;
@@ -47,6 +52,7 @@ private:
     Shutdown& shutdown_;
     store::Snapshotter& snapshotter_;
     ReplyBarrier& barrier_;
+    const HealthMonitor& health_;
 };
 
 }  // namespace muster

@@ -65,8 +65,8 @@ JoinReply join_reply(const JoinOutcome& outcome) {
     failed.reserve(outcome.failed.size());
     for (const JoinFailure& failure : outcome.failed)
         failed.push_back({failure.seed, failure.error});
-    JoinReply reply{outcome.joined, std::move(failed)};
-    if (outcome.joined > 0 && !outcome.is_lasting) {
+    JoinReply reply{outcome.joined, std::move(failed), outcome.warning};
+    if (outcome.joined > 0 && !outcome.is_lasting && reply.warning.empty()) {
         reply.warning =
             "this agent has no seeds, so it will not rejoin by itself after a clean stop or "
             "reboot: "
