@@ -68,11 +68,10 @@ public:
     void depart(TimePoint now, std::uint64_t ticket, Output& out);
     // Broadcasts this node's alive message again, with the same incarnation.
     void repeat(Output& out);
-    // Also sends the update that was just broadcast directly to every live member, if the cluster
-    // is small.
-    void send_to_all(Output& out);
-    // Like send_to_all(), for this node's alive message.
+    // Sends this node's alive message directly to every live member, if the cluster is small.
     void send_self_to_all(Output& out);
+    // Like send_self_to_all(), for the leave that depart() has broadcast.
+    void send_departure_to_all(Output& out);
     // Sends the leave directly to every live member, unless the cluster is very large. Call just
     // before exiting. REQUIRES: leaving()
     void send_final_leave(Output& out);
@@ -162,7 +161,7 @@ private:
     void send_dead_to(const Member& member, Output& out);
     void broadcast_alive(const Member& member, std::uint64_t ticket, Output& out);
     void broadcast_dead(const Dead& dead, std::uint64_t ticket, Output& out);
-    void send_to_each(std::size_t max_live, Output& out);
+    void send_to_all(BytesView message, std::size_t max_live, Output& out);
     void start_suspicion(TimePoint now, Member& member, const Suspect& suspect, Origin origin,
                          Output& out);
     bool verify_verdict(TimePoint now, Member& member, const Dead& dead, Output& out);
