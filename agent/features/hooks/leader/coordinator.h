@@ -156,13 +156,33 @@ private:
     std::map<std::uint64_t, std::vector<Item>> runs_;  // the items of each running call
     std::map<std::uint64_t, Observation> replays_;     // by the numbers of their changes
 
+    // The next four fields limit the trust in items that were queued while the agent was out of
+    // touch. An old item is skipped once a later one supersedes it. A held item waits until
+    // held_until_ if it is doubtful. There are three states:
+    //
+    // - Settled: held_until_ has passed, so held_through_ has no effect.
+    // - Regrouping: regroup() has made all queued items both old and held, for settle_time. Later
+    //   items are not held, unless they are inferred.
+    // - Isolated: a call has failed without a majority, which sets seems_cut_off_. held_through_ is
+    //   at its maximum, so future items are held too, for isolation_pause.
+    //
+    // seems_cut_off_ outlasts that pause. The return of the majority clears it, as does a final
+    // outcome of a call, and both regroup. In every state, old_through_ also follows the end of the
+    // backlog while this agent is not a leader with a majority.
     std::uint64_t old_through_ = 0;   // the last item from before this agent led undisturbed
     std::uint64_t held_through_ = 0;  // the last item from before it regrouped
     TimePoint held_until_ = TimePoint::min();
-    bool seems_cut_off_ = false;  // its last call has failed, and it had no majority
+    bool seems_cut_off_ = false;
+
     TimePoint leader_heard_at_{};
     std::vector<Bytes> full_line_;  // the peers of the longest line, without those that have left
 
+    // The next three fields last for one tick: review() resets them, review() and may_run() set
+    // them, and ask() reads them. No poll starts unless one of the two flags is set. wants_line_
+    // overrides wants_leader_, because only a poll of the whole line allows a call.
+    //
+    // has_progressed_ lasts until the next poll starts. It requests no poll, but lets a wanted one
+    // replace a full poll that is still valid.
     std::vector<std::uint64_t> wanted_;  // the items that the next poll must include
     bool wants_leader_ = false;
     bool wants_line_ = false;
