@@ -95,12 +95,20 @@ TEST_CASE("period_at: a daily job gets one period on each local day of a year") 
     const JobSchedule schedule{24h, offset, zone};
     JobPeriod period = period_at(19723 * 24h, schedule);  // 2024-01-01
     int unusual = 0;
+    const auto is_unusual = [](const JobPeriod& each) { return each.end - each.start != 24h; };
+    bool follows_change = false;
     for (int day = 0; day < 366; ++day) {
-        for (auto at = period.start; at < period.end; at += 15min)
-            REQUIRE(period_at(at, schedule).start == period.start);
-        unusual += period.end - period.start != 24h ? 1 : 0;
         const JobPeriod next = period_at(period.end, schedule);
         REQUIRE(next.start == period.end);
+        REQUIRE(period_at(period.start, schedule).start == period.start);
+        // The last 5 s count for the next period.
+        REQUIRE(period_at(period.end - 6s, schedule).start == period.start);
+        // period_at() is slow, so only the days around a clock change are checked throughout.
+        if (follows_change || is_unusual(period) || is_unusual(next))
+            for (auto at = period.start; at < period.end; at += 15min)
+                REQUIRE(period_at(at, schedule).start == period.start);
+        follows_change = is_unusual(period);
+        unusual += is_unusual(period) ? 1 : 0;
         period = next;
     }
     // A boundary that the clocks skip shortens the periods on both sides.
