@@ -11,7 +11,7 @@ from harness import journal
 from harness.agents import BINARIES, ENVIRONMENT, ROOT, command_in, run_in
 from harness.cases import case
 from harness.firing import fire
-from harness.waiting import check, check_equal, wait_until
+from harness.waiting import check, check_equal, wait_for_backlog, wait_until
 
 EXAMPLES = os.path.join(ROOT, "docs/examples/clients")
 CLIENT = os.path.join(ROOT, "agent/client")
@@ -87,11 +87,10 @@ def the_examples_tell_every_change_once_and_own_the_right_keys_though_the_agent_
 
     def all_told(what):
         """All of them have told the newest change, and each of them every one since its first, once and in order."""
-        def behind():
-            rows = history(agent)
-            return [f"{worker.name}: {worker.lines()[-3:]}, not {rows[-1]}" for worker in workers
-                    if not worker.told() or worker.told()[-1] != rows[-1]]
-        wait_until(lambda: not behind(), 60, lambda: f"{what}: {behind()}")
+        def progress():
+            newest, _ = history(agent)[-1]
+            return min(worker.told()[-1][0] for worker in workers), newest
+        wait_for_backlog(progress, 60, lambda: f"{what}: {[(worker.name, worker.lines()[-3:]) for worker in workers]}")
         rows = history(agent)
         for worker in workers:
             told = worker.told()

@@ -10,7 +10,7 @@ from harness.journal import history
 from harness.peer import Peer
 from harness.recorder import Pids, Recorder, hook
 from harness.state import kept
-from harness.waiting import check, check_equal, wait_until
+from harness.waiting import check, check_equal, wait_for_backlog, wait_until
 
 NASTY = ["$(touch x)", ";touch x", "`touch x`", "a\nb\tc", "k=v", "-rf", "--help", "'\" \\", "\udcff\udc80",
          "x\0y", "%s%n", "$MUSTER_API"]
@@ -174,8 +174,9 @@ def what_members_and_events_say_reaches_a_hook_byte_by_byte_and_runs_nothing(run
     events = len(NASTY) + len(payloads)
     listed = [json.loads(line)["name"] for line in agent.cli("--format=json", "hooks", "list").stdout.splitlines()]
     serfs = next(name for name in listed if name.startswith("event-handler-"))
-    wait_until(lambda: len(of(b"user")) == events and len(of(b"user", serfs)) == events, 30,
-               lambda: f"calls for all {events}: {len(of(b'user'))}, {len(of(b'user', serfs))}")
+    for name in ("all", serfs):
+        wait_for_backlog(lambda: (len(of(b"user", name)), events), 30, f"the calls of the hook {name}")
+    check_equal((len(of(b"user")), len(of(b"user", serfs))), (events, events), "the calls of both hooks")
 
     def told(text):
         return octets(text).replace(b"\0", b"\\x00")
@@ -197,7 +198,7 @@ def what_members_and_events_say_reaches_a_hook_byte_by_byte_and_runs_nothing(run
     seen = {row["member"] for row in rows.values() if row["event"] == "member-join"}
     joins = {call["MUSTER_MEMBER"]: call for call in of(b"member-join")}
     check(len(seen) >= 8, f"members with such names: {seen}")
-    wait_until(lambda: len(of(b"member-join")) >= len(seen), 15, "a call for each member")
+    wait_for_backlog(lambda: (len(of(b"member-join")), len(seen)), 15, "a call for each member")
     for name in NASTY:
         call = joins.get(told(name))
         if call is None or name == agent.name:

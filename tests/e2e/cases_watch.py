@@ -9,7 +9,7 @@ from harness.agents import BINARIES, ENVIRONMENT, command_in
 from harness.cases import case
 from harness.journal import history
 from harness.recorder import Pids, Recorder
-from harness.waiting import check, check_equal, wait_until
+from harness.waiting import check, check_equal, wait_for_backlog, wait_until
 
 KILLS, LONG_KILLS = 8, 100
 
@@ -131,12 +131,14 @@ def a_watch_that_is_killed_misses_nothing_and_repeats_with_the_same_key(run):
             send(agent, f"e{sent}")
             sent += 1
         before, wanted = len(recorder.calls()), chance.randrange(1, 4)
-        wait_until(lambda: len(recorder.calls()) >= min(before + wanted, sent), 30, "some calls")
+        wait_for_backlog(lambda: (len(recorder.calls()), min(before + wanted, sent)), 30, "the calls before a kill")
         watch.kill()
         watch.start()
-    wait_until(lambda: sum(row["event"] == "user" for row in history(agent)) == sent, 20, "all events written down")
+    wait_for_backlog(lambda: (sum(row["event"] == "user" for row in history(agent)), sent), 20, "the recorded events")
     rows = history(agent)
-    wait_until(lambda: cursor_of(cursor)["seq"] == rows[-1]["seq"], 20 + len(rows) // 4, lambda: f"all of {len(rows)} done: {watch.words()}")
+    check_equal(sum(row["event"] == "user" for row in rows), sent, "the recorded events")
+    wait_for_backlog(lambda: (cursor_of(cursor)["seq"], rows[-1]["seq"]), 20, lambda: f"the watch's cursor\n{watch.words()}")
+    check_equal(cursor_of(cursor)["seq"], rows[-1]["seq"], "the watch's cursor")
     check_equal(calls_by_seq(recorder, rows), [row["seq"] for row in rows], "all changes, in their order")
     again = len(recorder.calls()) - len(rows)
     check(again <= kills, f"{again} calls came again, of {kills} kills: more than the one that ran")

@@ -10,6 +10,8 @@ from .step import ROOT
 
 CASES = """
 import os, signal, time
+from unittest import mock
+from harness import waiting
 from harness.cases import case
 
 def wait_for_nothing():
@@ -25,6 +27,24 @@ def sample_stops(run):
     answer = 6 * 7
     breakpoint()
     assert answer == 42
+
+def work_off(done_at):
+    clock = mock.Mock()  # Each poll takes one second.
+    clock.monotonic = lambda: clock.sleep.call_count
+    with mock.patch.object(waiting, "time", clock):
+        waiting.wait_for_backlog(lambda: (done_at(clock.monotonic()), 49), 20, "the events")
+
+@case()
+def backlog_is_slow(run):
+    work_off(lambda now: now // 15)
+
+@case()
+def backlog_stalls(run):
+    work_off(lambda now: min(now, 7))
+
+@case()
+def backlog_exceeds_budget(run):
+    work_off(lambda now: now if now < 9 else wait_for_nothing())
 """
 
 
@@ -54,3 +74,14 @@ class Harness(unittest.TestCase):
             status, output = self.run_cases(pattern, "--foreground")
             self.assertEqual(status, 1)
             self.assertIn("--foreground needs exactly one case", output)
+
+    def test_a_slow_backlog_passes_while_it_makes_progress(self) -> None:
+        status, output = self.run_cases("backlog_is_slow")
+        self.assertEqual(status, 0, output)
+
+    def test_an_unfinished_backlog_fails_and_prints_its_progress(self) -> None:
+        for name, text in (("backlog_stalls", "stalled at 7 of 49 after 28.0 s"),
+                           ("backlog_exceeds_budget", "interrupted at 8 of 49")):
+            status, output = self.run_cases(name)
+            self.assertEqual(status, 1)
+            self.assertIn(text, output)
