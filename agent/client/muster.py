@@ -41,6 +41,8 @@ __all__ += ["kv_delete", "kv_get", "kv_list", "kv_put"]
 __all__ += ["Lock", "lock", "locks", "RefusedError", "SocketPermissionError", "UnavailableError"]
 __all__ += ["Responder", "query", "remove_tags", "send_event", "set_tags"]
 
+_Path = Union[str, os.PathLike, None]     # of the agent's socket
+
 FIRST_PAUSE, LAST_PAUSE = 0.05, 2     # between two tries to connect
 _MAX_REQUEST = 1 << 20                # bytes; the agent closes a connection that sends more
 
@@ -93,7 +95,7 @@ class _Line:
     max_pause = LAST_PAUSE
 
     def __init__(self, path, patience):
-        self.path, self.paths, self.patience = path, [path] if path else _sockets(), patience
+        self.path, self.paths, self.patience = path, [os.fspath(path)] if path else _sockets(), patience
         self.trouble, self.stopped = "", threading.Event()
         self.connection, self.input, self.heard, self.records = None, b"", False, collections.deque()
         self.seq, self.pause, self.next_try = 0, 0.0, 0.0
@@ -309,6 +311,16 @@ class Watch:
         """Ends next(), now and for good. Any thread."""
         self._line.stop()
 
+    def close(self) -> None:
+        """Stops the watch and closes its connection. To interrupt next() from another thread, use stop()."""
+        self._line.close()
+
+    def __enter__(self) -> "Watch":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
     def _begin(self, end):
         """The gap before it, if there is one. It has begun if _begun says so; else the agent has not answered yet."""
         # A limit, since the agent drops a client that leaves its output unread.
@@ -441,6 +453,8 @@ class _Copy:
                 self.line.broke(error)
                 self.trusted_from = None
         self.line.close()
+        with self.changed:
+            self.changed.notify_all()
 
     def watch(self):
         """False: the agent's history cannot be read, so that it tells no change."""
@@ -501,11 +515,16 @@ class LiveRing:
         return self._here().ring
 
     def changed(self, seen, timeout=None):
-        """Waits until it is another one than `seen`. None: it was not, for so long."""
+        """Waits for a ring that differs from `seen`. Returns None if `timeout` passes or close() was called."""
         copy = self._here()
+
+        def other() -> Optional[Ring]:
+            ring = copy.ring
+            return ring if ring.fingerprint != seen.fingerprint else None
+
         with copy.changed:
-            is_other = copy.changed.wait_for(lambda: copy.ring.fingerprint != seen.fingerprint, timeout)
-            return copy.ring if is_other else None
+            copy.changed.wait_for(lambda: other() or copy.line.stopped.is_set(), timeout)
+            return other()
 
     @property
     def trouble(self):
@@ -513,7 +532,7 @@ class LiveRing:
         return self._here().line.trouble
 
     def close(self):
-        """Ends its thread: now() stays as it is."""
+        """Ends its thread, which wakes changed(). now() keeps returning the last ring. Any thread."""
         self._copy.line.stop()
 
     def __enter__(self):
@@ -759,7 +778,7 @@ def _description_fields(tags: Iterable[str], meta: Optional[Dict[str, str]]) -> 
     return {key: value for key, value in fields.items() if value}
 
 
-def _find_instances(command: str, path: Optional[str], patience: float, tags: Iterable[str],
+def _find_instances(command: str, path: _Path, patience: float, tags: Iterable[str],
                     meta: Optional[Dict[str, str]], **fields: Any) -> List[Dict[str, Any]]:
     filters = _description_fields(tags, meta)
     found = _service_request(command, path, patience, **fields, **filters)["Instances"]
@@ -794,7 +813,7 @@ def pick(name, by="", key=None, count=1, tags=None, path=None, patience=10.0, *,
     return _find_instances("pick", path, patience, instance_tags, meta, **fields)
 
 
-def owners(key: Union[str, bytes], ring: str = "", count: int = 0, path: Optional[str] = None,
+def owners(key: Union[str, bytes], ring: str = "", count: int = 0, path: _Path = None,
            patience: float = 10.0) -> List[Dict[str, str]]:
     """Returns a key's owners on a ring, the primary first, each with Member and Address.
 
@@ -831,8 +850,9 @@ def _stay_attached(line, fields):
 class Attachment:
     """Keeps an instance of a service up: until close(), the end of its `with`, its own end, or the end of the process.
 
-    Create it once your port accepts connections, and after any fork(): a child would keep the connection open. A thread attaches
-    again if the agent restarts. Needs the right to change things, or the instance's declared `user`.
+    Create it once your port accepts connections. A server with workers attaches once, in its master, because only one process
+    can attach an instance. A forked child keeps the connection open if its parent dies. A thread attaches again if the agent
+    restarts. Needs the right to change things, or the instance's declared `user`.
     """
 
     def __init__(self, instance, port=0, weight=None, path=None, patience=10.0, *,
@@ -877,23 +897,23 @@ def _setting_value(record: Dict[str, Any]) -> bytes:
     return base64.b64decode(record["ValueBase64"]) if "ValueBase64" in record else str(record["Value"]).encode()
 
 
-def kv_put(key: str, value: Union[str, bytes], path: Optional[str] = None, patience: float = 10.0) -> None:
+def kv_put(key: str, value: Union[str, bytes], path: _Path = None, patience: float = 10.0) -> None:
     """Sets a key for the whole cluster, and returns once it is stored on this host. Needs write access."""
     _service_request("kv-put", path, patience, Key=key, **_binary_field("Value", value))
 
 
-def kv_delete(key: str, path: Optional[str] = None, patience: float = 10.0) -> None:
+def kv_delete(key: str, path: _Path = None, patience: float = 10.0) -> None:
     """Deletes a key for the whole cluster, if it is set. Needs write access."""
     _service_request("kv-delete", path, patience, Key=key)
 
 
-def kv_get(key: str, path: Optional[str] = None, patience: float = 10.0) -> Optional[bytes]:
+def kv_get(key: str, path: _Path = None, patience: float = 10.0) -> Optional[bytes]:
     """Returns the key's value, or None if it is not set. An agent that lacks the settings counts as down."""
     reply = _service_request("kv-get", path, patience, Key=key)
     return None if reply["Value"] is None else _setting_value(reply)
 
 
-def kv_list(prefix: str = "", path: Optional[str] = None, patience: float = 10.0) -> Dict[str, bytes]:
+def kv_list(prefix: str = "", path: _Path = None, patience: float = 10.0) -> Dict[str, bytes]:
     """Returns the keys that start with `prefix`, with their values."""
     entries = _service_request("kv-list", path, patience, Prefix=prefix)["Entries"]
     return {entry["Key"]: _setting_value(entry) for entry in entries}
@@ -914,17 +934,17 @@ def _data_values(copy: Dict[str, Any]) -> Dict[str, bytes]:
     return values
 
 
-def set_data(key: str, value: Union[str, bytes], path: Optional[str] = None, patience: float = 10.0) -> None:
+def set_data(key: str, value: Union[str, bytes], path: _Path = None, patience: float = 10.0) -> None:
     """Sets one of this member's keys, and returns once it is stored. Needs write access."""
     _service_request("data-set", path, patience, Key=key, **_binary_field("Value", value))
 
 
-def delete_data(key: str, path: Optional[str] = None, patience: float = 10.0) -> None:
+def delete_data(key: str, path: _Path = None, patience: float = 10.0) -> None:
     """Deletes one of this member's keys, if it is set. Needs write access."""
     _service_request("data-delete", path, patience, Key=key)
 
 
-def get_data(key: str, member: Optional[str] = None, path: Optional[str] = None,
+def get_data(key: str, member: Optional[str] = None, path: _Path = None,
              patience: float = 10.0) -> Optional[bytes]:
     """Returns the value of `member` (by default the local one), or None if the key is not set.
 
@@ -937,7 +957,7 @@ def get_data(key: str, member: Optional[str] = None, path: Optional[str] = None,
     return _data_values(copies[0]).get(key) if copies else None
 
 
-def list_data(prefix: str = "", path: Optional[str] = None, patience: float = 10.0) -> List[Dict[str, Any]]:
+def list_data(prefix: str = "", path: _Path = None, patience: float = 10.0) -> List[Dict[str, Any]]:
     """Returns the members that have a key with this prefix or are stale: Member, Status, Stale, Data (str to bytes)."""
     copies, start = [], b""
     while True:
@@ -952,19 +972,19 @@ def list_data(prefix: str = "", path: Optional[str] = None, patience: float = 10
 # ---- tags, events and queries: docs/api.md ----
 
 
-def set_tags(tags: Dict[str, str], path: Optional[str] = None, patience: float = 10.0, *,
+def set_tags(tags: Dict[str, str], path: _Path = None, patience: float = 10.0, *,
              remove: Iterable[str] = ()) -> None:
     """Sets these tags of this member and removes the keys in `remove`, in one update. Needs write access."""
     _service_request("tags", path, patience, Tags=tags, DeleteTags=_as_list(remove))
 
 
-def remove_tags(keys: Iterable[str], path: Optional[str] = None, patience: float = 10.0) -> None:
+def remove_tags(keys: Iterable[str], path: _Path = None, patience: float = 10.0) -> None:
     """Removes these tags of this member, if they are set. Needs write access."""
     set_tags({}, path, patience, remove=keys)
 
 
 @contextlib.contextmanager
-def _send_once(command: str, path: Optional[str], patience: float, **fields: Any) -> Iterator[_Line]:
+def _send_once(command: str, path: _Path, patience: float, **fields: Any) -> Iterator[_Line]:
     """Waits for the agent, sends a request that must not be repeated, and yields the connection."""
     line = _ServiceLine(path, patience)
     try:
@@ -982,7 +1002,7 @@ def _payload(record: Dict[str, Any]) -> bytes:
     return _bytes(record, "Payload") if record["Payload"] else b""
 
 
-def send_event(name: str, payload: Union[str, bytes] = b"", path: Optional[str] = None, patience: float = 10.0, *,
+def send_event(name: str, payload: Union[str, bytes] = b"", path: _Path = None, patience: float = 10.0, *,
                coalesce: bool = False) -> None:
     """Broadcasts a user event (docs/hooks.md). `coalesce` is as in `muster event`. Needs write access.
 
@@ -994,7 +1014,7 @@ def send_event(name: str, payload: Union[str, bytes] = b"", path: Optional[str] 
         pass
 
 
-def query(name: str, payload: Union[str, bytes] = b"", path: Optional[str] = None, patience: float = 10.0, *,
+def query(name: str, payload: Union[str, bytes] = b"", path: _Path = None, patience: float = 10.0, *,
           members: Iterable[str] = (), tags: Optional[Dict[str, str]] = None,
           timeout: Optional[float] = None) -> Dict[str, Any]:
     """Sends a query, and returns once all selected members have answered or `timeout` has passed.
@@ -1036,7 +1056,7 @@ class Responder:
 
     _TOO_LATE = ("response is past the deadline", "No pending queries matching ID")     # how Serf's messages end
 
-    def __init__(self, names: str, path: Optional[str] = None, patience: float = 10.0) -> None:
+    def __init__(self, names: str, path: _Path = None, patience: float = 10.0) -> None:
         """names: the queries' names, separated by commas; empty selects all. Has subscribed when it returns."""
         self._filter = ",".join(f"query:{name.strip()}" for name in names.split(",") if name.strip()) or "query"
         self._line = _ServiceLine(path, patience)
@@ -1314,7 +1334,7 @@ def _wait_for_grant(hold: _Hold, timeout: "float | None", patience: float) -> No
     raise TimeoutError(f"timed out waiting for lock '{hold.request['Name']}'" + (hold.trouble and f": {hold.trouble}"))
 
 
-def lock(name: str, limit: int = 1, ttl: "int | None" = None, timeout: "float | None" = None, path: "str | None" = None,
+def lock(name: str, limit: int = 1, ttl: "int | None" = None, timeout: "float | None" = None, path: _Path = None,
          patience: float = 10.0) -> Lock:
     """Waits for one of `limit` slots of the lock `name`, first come first served, and returns a Lock.
 
@@ -1335,7 +1355,7 @@ def lock(name: str, limit: int = 1, ttl: "int | None" = None, timeout: "float | 
     return Lock(hold)
 
 
-def locks(name: str = "", path: "str | None" = None, patience: float = 10.0) -> list:
+def locks(name: str = "", path: _Path = None, patience: float = 10.0) -> list:
     """Returns the locks that have a holder or a waiter, or only the lock `name`: Name, Limit, Holders and Waiters.
 
     A holder has Member, Slot, Token, Ttl (nanoseconds) and Kept, and a waiter has Member and Place. Token and Place are ints.
