@@ -15,7 +15,8 @@
 // except for those marked "Thread-safe". LiveRing, Leadership, Lock and Attachment each own a
 // background thread, which blocks all signals and never runs your code. Objects do not survive
 // fork(), so create them after forking. In a child, left() is zero, and destroying an object
-// leaves the parent's intact.
+// leaves the parent's intact. Only one process can attach an instance, so a server with workers
+// creates its Attachment in the master.
 //
 // This header needs only C++17 and the standard library. Link with muster::client (CMake) or with
 // the flags from `pkg-config --libs muster-client`. The library is shared because it ships in the
