@@ -103,6 +103,32 @@ def wireguard_keeps_its_peers_through_a_restart_and_a_malformed_key(hosts):
     hosts.must("n1", "muster render /etc/wireguard/wireguard.mustache --status 'alive|leaving|left|failed' | grep n2")
 
 
+@scene("place 3 invited")
+def wireguard_keeps_the_routes_of_a_fixed_member_with_any_line_ends(hosts) -> None:
+    install_wireguard(hosts, "n1")
+    private, gateway, other = (hosts.must("n1", "wg genkey").strip() for _ in range(3))
+    hosts.write("n1", "/etc/wireguard/wg0.conf",
+                f"[Interface]\nPrivateKey = {private}\nAddress = 10.9.0.1/24\n"
+                f"[Peer]\nPublicKey = {gateway}\nAllowedIPs = 10.9.0.2/32, 192.168.50.0/24\n")
+    hosts.must("n1", "wg-quick up wg0 &> /run/wg-quick.log")
+    hosts.must("n2", f"muster tags set wg_key={gateway} wg_ip=10.9.0.2")
+    hosts.must("n3", f"muster tags set wg_key={other} wg_ip=10.9.0.3")
+    hosts.until("n1", "test $(muster members | grep -c wg_ip) = 2")
+
+    def check_routes(when: str) -> None:
+        rows = map(str.split, hosts.must("n1", "wg show wg0 allowed-ips").splitlines())
+        check_equal({key: sorted(routes) for key, *routes in rows},
+                    {gateway: ["10.9.0.2/32", "192.168.50.0/24"], other: ["10.9.0.3/32"]}, f"the routes {when}")
+
+    for line_end in ("\n", "\r\n", " \t\n"):
+        hosts.write("n1", "/root/template", example("templates/wireguard.mustache").replace("\n", line_end))
+        hosts.must("n1", "muster render template --write /etc/wireguard/peers.conf")
+        hosts.must("n1", "sh /etc/wireguard/wireguard-sync.sh")
+        check_routes(f"with the line end {line_end!r}")
+    hosts.must("n1", "rm /etc/wireguard/peers.conf; ! sh /etc/wireguard/wireguard-sync.sh")
+    check_routes("after a failure")
+
+
 class Cache:
     """Runs cache.py on both hosts, and sends the requests to n1."""
 

@@ -5,13 +5,16 @@ set -eu
 
 # Both files are read first, so that an error cannot leave wg0 with half of its configuration.
 interface=$(wg-quick strip wg0)
+# Trailing spaces and carriage returns would hide the keys, and the empty lines between the peers.
+rendered=$(sed 's/[[:space:]]*$//' /etc/wireguard/peers.conf)
 # awk reads one peer at a time. A key is 32 bytes in base64, which limits its last digit.
-peers=$(awk -v RS= -F '\n' '
+peers=$(printf '%s\n' "$rendered" | awk -v RS= -F '\n' '
     match($0, /\nPublicKey = [A-Za-z0-9+\/]+[AEIMQUYcgkosw048]=\n/) && RLENGTH == length("\nPublicKey = \n") + 44 {
         print
         next
     }
     /\[Peer\]/ { print "left out a peer whose key is malformed: " $1 > "/dev/stderr" }
-' /etc/wireguard/peers.conf)
+')
 
-printf '%s\n' "$interface" "$peers" | wg syncconf wg0 /dev/stdin
+# The last section for a key wins, so a member that is also in wg0.conf keeps the routes given there.
+printf '%s\n' "$peers" "$interface" | wg syncconf wg0 /dev/stdin
