@@ -129,6 +129,65 @@ def wireguard_keeps_the_routes_of_a_fixed_member_with_any_line_ends(hosts) -> No
     check_routes("after a failure")
 
 
+class RingWork:
+    """Installs the hook of ring.md on two hosts. A file stands for the running work."""
+
+    FILE = "/run/muster/report"
+
+    def __init__(self, hosts) -> None:
+        self.hosts = hosts
+        heading = "Start and stop work from a hook"
+        hosts.until("n1", "muster wait --ring-agreed --timeout 5s")
+        for name in hosts.names:
+            hosts.write(name, "/etc/muster/conf.d/report.toml", block("ring.md", heading))
+            hosts.must(name, block("ring.md", heading, "reload"))
+        self.owner = hosts.must("n1", "muster ring owners report").split()[-1]
+        self.other, = set(hosts.names) - {self.owner}
+        self.wait_for(self.owner)
+
+    def wait_for(self, *names: str) -> None:
+        def working() -> set[str]:
+            return {name for name in self.hosts.names if self.hosts.run(name, f"test -e {self.FILE}")[0] == 0}
+        wait_until(lambda: working() == set(names), 120, lambda: f"the work on {names}, but on {working()}", every=0.5)
+
+    def cut_power(self, name: str) -> None:
+        # An unfinished run would be repeated after the start, and hide a missing event.
+        self.hosts.until(name, "muster hooks status --json | jq -e '.waiting == 0 and .running == 0'")
+        self.hosts.perform(f"kill {name}")
+        self.hosts.must(name, f"rm -f {self.FILE}")
+
+
+@scene("place 2 invited")
+def ring_work_returns_to_its_owner_after_a_power_cut(hosts) -> None:
+    work = RingWork(hosts)
+    for _ in range(2):
+        work.cut_power(work.owner)
+        work.wait_for(work.other)
+        hosts.perform(f"start {work.owner}")
+        work.wait_for(work.owner)
+    for name in hosts.names:
+        hosts.must(name, "muster hooks test report")
+        hosts.must(name, "ln -s /bin/false /usr/local/bin/muster; ! /usr/bin/muster hooks test report")
+    work.wait_for(work.owner)
+
+
+@scene("place 2 invited")
+def ring_work_resumes_when_the_hosts_boot_before_their_switch(hosts) -> None:
+    work = RingWork(hosts)
+    for is_long_outage in (False, True):
+        for name in hosts.names:
+            work.cut_power(name)
+        hosts.perform("cut n1")
+        for name in hosts.names:
+            hosts.perform(f"start {name}")
+        if is_long_outage:
+            work.wait_for(*hosts.names)
+        else:
+            hosts.until(work.owner, "muster hooks status --json | jq -e '.done + .failed > 0'")
+        hosts.perform("heal")
+        work.wait_for(work.owner)
+
+
 class Cache:
     """Runs cache.py on both hosts, and sends the requests to n1."""
 
