@@ -363,3 +363,15 @@ def hook_keeps_trying(world, cleanup):
     wait_until("the unit follows the events", host.path("/var/lib/muster-hooks/late/cursor").exists)
     host.run("muster", "event", "late")
     wait_until("the command runs", host.path("/root/late").exists)
+
+
+@case("the hook unit gives its command a HOME, and logs its failures")
+def hook_has_home(world, cleanup) -> None:
+    host = world.m1
+    host.write("/etc/muster/hooks.d/home", '#!/bin/sh\necho "HOME is $HOME" >&2\nexit 1\n', 0o755)
+    host.write("/etc/muster/hooks.d/home.env", "ON=user:home\n")
+    cleanup.callback(host.run, "systemctl", "stop", "musterd-hook@home")
+    host.run("systemctl", "start", "musterd-hook@home")
+    wait_until("the unit follows the events", host.path("/var/lib/muster-hooks/home/cursor").exists)
+    host.run("muster", "event", "home")
+    wait_until("the output is logged", lambda: "HOME is /root" in host.run("journalctl", "-u", "musterd-hook@home"))
