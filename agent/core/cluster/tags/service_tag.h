@@ -23,8 +23,8 @@ inline constexpr BytesView service_counter_tag_name = "muster.svc";
 
 // Returns true for 1 to 32 characters of a-z, 0-9 and inner '-'. IDs have the same form.
 bool is_service_name(BytesView text);
-// Returns nullopt for a valid name. Otherwise the error quotes `text` and states the form. `what`
-// is "service name" or "instance ID".
+// Fails for an invalid name, with an error that quotes `text` and states the form. `what` is
+// "service name" or "instance ID".
 Result<void> validate_service_name(BytesView text, std::string_view what = "service name");
 
 // Identifies an instance among those of one member.

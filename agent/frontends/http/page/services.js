@@ -87,7 +87,7 @@ export function health_of({healthy, suspect, reason}) {
 function mood_of({healthy, suspect, reason}) {
     if (healthy)
         return suspect ? "doubt" : "good";
-    // An operator causes these three on purpose.
+    // An operator causes these states on purpose.
     return ["drained", "leaving", "zero-weight", "no-port"].includes(reason ?? "") ? "doubt" : "bad";
 }
 
