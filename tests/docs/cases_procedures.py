@@ -152,3 +152,15 @@ def a_deploy_reports_a_server_that_starts_too_slowly(hosts):
     status, output = paste(hosts, "n1", deploy_step("Still drained"))
     check(status == 0 and "Still" not in output, f"the repeated step exited with {status}: {output}")
     check(not is_drained(hosts, "n1"), "the drain did not end")
+
+
+@scene("place 3 invited voters")
+def a_voter_that_is_cut_off_accepts_a_tag_but_does_not_lead(hosts) -> None:
+    """Checks two rows of the table in limits.md, "Partitions"."""
+    hosts.perform("cut n3")
+    hosts.until("n3", "muster wait --member n1=failed --member n2=failed --timeout 1s")
+    hosts.must("n3", "muster tags set a=b")
+    check_equal(hosts.run("n3", "muster run --as-leader --wait 2s -- true")[0], 4, "the exit code of muster run")
+    hosts.perform("heal")
+    hosts.until("n1", "muster wait --member n3=alive --timeout 1s")
+    hosts.until("n1", """muster members --tag a=b --format json | jq -e '.members[0].name == "n3"'""", 30)
