@@ -133,8 +133,7 @@ void check_seeds(const Facts& facts, Report& out) {
         out.add({"this agent is alone: every seed is its own advertised address",
                  facts.own_seed + " is not an address of this host",
                  "if `advertise` was copied from another host, remove or correct it (musterd "
-                 "--advertise "
-                 "ADDR[:PORT]); otherwise add another member to `join`"});
+                 "--advertise ADDR[:PORT]); otherwise add another member to `join`"});
     }
 }
 
@@ -166,7 +165,7 @@ void check_udp(const Facts& facts, Report& out) {
                      " in both directions on all hosts, check the MTU, and check that other "
                      "members can reach " +
                      facts.advertise.plain().to_string() +
-                     " (behind NAT, set musterd --advertise)"});
+                     " (behind NAT, set `advertise` or --advertise)"});
     } else if (!paths.cut.empty()) {
         out.add({"this agent cannot reach " + member_names(paths.cut) + " directly",
                  "for over a minute, probes were answered only through other members or over TCP",
@@ -273,10 +272,10 @@ void check_address_family(const Facts& facts, Report& out) {
         (facts.uses_ipv4() ? ":" : "[::]:") + std::to_string(facts.bind.port());
     const std::string cause = facts.is_dual_stack() ? "this host has no " + theirs + " address"
                                                     : "this agent is bound only to " + ours;
-    const std::string remedy =
-        facts.is_dual_stack()
-            ? "give this host an " + theirs + " address"
-            : "bind this agent to both families (musterd --bind " + wildcard + ")";
+    const std::string remedy = facts.is_dual_stack()
+                                   ? "give this host an " + theirs + " address"
+                                   : "bind this agent to both families (bind = \"" + wildcard +
+                                         "\", or musterd --bind " + wildcard + ")";
     out.add({"members advertise " + theirs + " addresses, but " + cause,
              format::join(facts.other_family_members),
              remedy + ", or make those members advertise an " + ours +
@@ -289,15 +288,15 @@ void check_refutations(const Facts& facts, Report& out) {
         return;
     const bool probes_fail =
         recent.probes > 0 && recent.probes_failed * probe_failure_divisor >= recent.probes;
-    out.add({probes_fail
-                 ? "other members keep suspecting this agent, and many of its own probes fail"
-                 : "other members keep suspecting this agent",
-             "it refuted " + format::pluralize(recent.refutations, "suspicion", "suspicions") +
-                 " recently; " + std::to_string(recent.probes_failed) + " of its own " +
-                 format::pluralize(recent.probes, "probe", "probes") + " failed",
-             "check that other members can reach " + facts.advertise.plain().to_string() +
-                 " over UDP (musterd --advertise), and check this host for packet loss and CPU "
-                 "starvation"});
+    out.add(
+        {probes_fail ? "other members keep suspecting this agent, and many of its own probes fail"
+                     : "other members keep suspecting this agent",
+         "it refuted " + format::pluralize(recent.refutations, "suspicion", "suspicions") +
+             " recently; " + std::to_string(recent.probes_failed) + " of its own " +
+             format::pluralize(recent.probes, "probe", "probes") + " failed",
+         "check that other members can reach " + facts.advertise.plain().to_string() +
+             " over UDP (`advertise` or --advertise), and check this host for packet loss and CPU "
+             "starvation"});
 }
 
 void check_probe_failures(const Facts& facts, Report& out) {
@@ -389,7 +388,7 @@ void check_advertise_address(const Facts& facts, Report& out) {
                  ? "check the link and DHCP before anything else; the agent rejoins once this host "
                    "has an address"
                  : "check the link and DHCP; if this host has a reachable address, advertise it "
-                   "(musterd --advertise ADDR[:PORT])"});
+                   "(set `advertise` or --advertise)"});
 }
 
 void check_duplicate_address(const Facts& facts, Report& out) {

@@ -29,9 +29,8 @@ void check_leader(const ElectionFacts& facts, Report& out) {
                  found.reason + " (since " + found.since + ")",
                  facts.voter_count.configured == 1 && facts.is_alone
                      ? "start a seed, or remove `join` on this host and restart musterd"
-                     : "start every voter with --voter and the same --expect; they bootstrap once "
-                       "all of "
-                       "them have joined"});
+                     : "start every voter with `voter = true` and the same `expect` (--voter, "
+                       "--expect); they bootstrap once all of them have joined"});
         return;
     }
     if (found.missing_voters.empty()) {
@@ -65,8 +64,8 @@ void check_voter_count(const ElectionFacts& facts, Report& out) {
              "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
                  (is_target ? ", but its target is " : ", but this agent expects ") +
                  std::to_string(wanted),
-             std::string(
-                 "start spares with --voter, and run muster voters add NAME --forward; or lower ") +
+             std::string("start spares with `voter = true` (--voter), and run muster voters add "
+                         "NAME --forward; or lower ") +
                  (is_target ? "the target with muster voters target N --forward"
                             : "`expect` or shorten `election.voters`, and restart musterd")});
 }

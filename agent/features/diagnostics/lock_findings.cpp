@@ -77,9 +77,10 @@ void check_lock_losses(const std::vector<history::LockEvent>& losses, Report& ou
 
 void diagnose(const LockFacts& facts, Report& out) {
     if (!facts.unserved.empty()) {
-        out.add({"this cluster cannot serve locks", facts.unserved,
-                 "locks need voters (musterd --voter), and all of them must run a version "
-                 "that has locks; see docs/locks.md"});
+        out.add(
+            {"this cluster cannot serve locks", facts.unserved,
+             "locks need voters (`voter = true` or --voter), and all of them must run a version "
+             "that has locks; see docs/locks.md"});
     }
     if (!facts.refusal.empty()) {
         out.add({"the leader recently refused a request for a lock or a job", facts.refusal,

@@ -65,10 +65,10 @@ std::string send_error_advice(const std::error_code& error) {
     if (error == std::errc::message_size)
         return "lower `swim.packet_budget`";
     if (error == std::errc::address_family_not_supported)
-        return "bind this agent to both address families (musterd --bind :PORT)";
+        return "bind this agent to both address families (bind = \":PORT\", or --bind :PORT)";
     if (error == std::errc::invalid_argument || error == std::errc::address_not_available) {
         return "check that this host still has its bind address, and that it is not a loopback "
-               "address (musterd --bind)";
+               "address (`bind` or --bind)";
     }
     return "check this host's interfaces and its route to that address (ip route get ADDRESS)";
 }
