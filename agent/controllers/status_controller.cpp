@@ -228,17 +228,32 @@ std::vector<api::Finding> StatusController::findings() const {
     return report.findings;
 }
 
-std::vector<std::string> StatusController::notes() const {
-    constexpr std::size_t max_named = 10;
-    diagnostics::Report report;
-    std::vector<std::string> failed;
-    for (const MemberView& member : agent_.driver.members())
-        if (member.status == cluster::Status::Failed && failed.size() <= max_named)
-            failed.push_back(failed.size() < max_named ? events::quote_name(member.name) : "...");
-    if (!failed.empty()) {
-        report.notes.push_back("failed members: " + format::join(failed) +
-                               " (see `muster explain NAME`)");
+std::vector<api::AbsentHost> StatusController::absent_hosts() const {
+    const auto absences = agent_.driver.node().feature<HostDriver>().absences();
+    if (!absences)
+        return {};
+    std::vector<api::AbsentHost> absent;
+    for (const HostDriver::Absence& host : *absences)
+        if (host.status == cluster::Status::None)
+            absent.push_back({host.name});
+        else
+            absent.push_back({host.name, to_string(host.status), wall_time(host.since)});
+    return absent;
+}
+
+diagnostics::MemberFacts StatusController::member_facts() const {
+    diagnostics::MemberFacts facts{.absent = absent_hosts()};
+    for (const MemberView& member : agent_.driver.members()) {
+        // The members of the previous run are listed as failed until they respond.
+        if (member.status == cluster::Status::Failed && !is_searching())
+            facts.failed.emplace(member.name);
     }
+    return facts;
+}
+
+std::vector<std::string> StatusController::notes() const {
+    diagnostics::Report report;
+    diagnose(member_facts(), report);
     if (agent_.driver.leader().voters.size() == 2) {
         report.notes.emplace_back(
             "there are two voters, so the loss of either stops the leader and the locks: add a "

@@ -11,6 +11,7 @@
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/status_source.h"
 #include "agent/features/diagnostics/doctor.h"
+#include "agent/features/diagnostics/member_notes.h"
 #include "agent/frontends/api/server/server.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/gossip_transport.h"
@@ -60,6 +61,8 @@ public:
     std::vector<std::string> warnings() const override;
     std::vector<api::Finding> findings() const override;
     std::vector<std::string> notes() const override;
+    std::vector<api::AbsentHost> absent_hosts() const override;
+    bool is_searching() const override { return !has_view(agent_.driver.node().start_phase()); }
     void replay_log(events::Subscriber& subscriber) const override;
 
 private:
@@ -67,6 +70,7 @@ private:
     // half are reachable.
     std::optional<std::string> partition_warning() const;
     diagnostics::Facts shared_facts() const;
+    diagnostics::MemberFacts member_facts() const;
     void add_network_facts(diagnostics::Facts& facts) const;
 
     const Sources agent_;

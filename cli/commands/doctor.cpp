@@ -66,12 +66,20 @@ std::string remedy_label(const std::string& host) {
     return host.empty() ? "  remedy: " : "  remedy, on " + host + ": ";
 }
 
+api::Finding searching_finding() {
+    return {"this agent has not found its cluster yet",
+            "it has reached no member since it started, so it cannot tell which hosts are down",
+            "check again in a minute; if this lasts, check the network and `join`"};
+}
+
 std::string doctor_text(const api::DoctorReply& reply, const Bytes& member) {
     std::string text;
     for (const api::Finding& each : reply.findings) {
         text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) + "\n" +
                 remedy_label(printable(member)) + printable(each.remedy) + "\n";
     }
+    if (reply.searching)
+        text += "note: " + searching_finding().finding + ": " + searching_finding().evidence + "\n";
     if (text.empty())
         text = reply.notes.empty() ? "no problems found\n" : "no problems found with this agent\n";
     for (const std::string& note : reply.notes)
@@ -97,6 +105,7 @@ struct MemberFindings {
 struct ClusterFindings {
     std::vector<api::Finding> findings = {};  // that belong to no single member
     std::vector<MemberFindings> members = {};
+    std::vector<api::AbsentHost> absent = {};  // only in the text
 
     api::Fields fields() {
         return {{"Findings", "findings", findings}, {"Members", "members", members}};
@@ -117,10 +126,14 @@ std::string to_json(const ClusterFindings& all) {
 // Prints each note once, with the members that have it.
 std::string cluster_notes_text(const ClusterFindings& all) {
     std::map<std::string, std::vector<Bytes>> members;
-    for (const MemberFindings& each : all.members)
+    for (const MemberFindings& each : all.members) {
         for (const std::string& note : each.notes)
-            members[note].push_back(each.member);
+            if (!note.starts_with(api::absent_hosts_prefix))
+                members[note].push_back(each.member);
+    }
     std::string text;
+    if (!all.absent.empty())
+        text = "note: " + printable(api::absent_hosts_note(all.absent)) + "\n";
     for (const auto& [note, names] : members)
         text += "note from " + printable(name_list(names)) + ": " + printable(note) + "\n";
     return text;
@@ -166,17 +179,49 @@ std::string cluster_findings_text(const ClusterFindings& all) {
            format::join(summary, ", and ") + "\n";
 }
 
+// Merges the members' reports. A member may have been down when a host returned or was forced out,
+// so the latest departure counts. A failed host that is no longer a member was not asked, and is
+// added as one that did not answer.
+void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindings& all) {
+    std::map<Bytes, api::AbsentHost> latest;
+    for (const api::AbsentHost& host : reports) {
+        api::AbsentHost& known = latest.try_emplace(host.name, host).first->second;
+        if (host.since_ns > known.since_ns)
+            known = host;
+    }
+    for (const auto& [name, host] : latest) {
+        const auto position = std::lower_bound(
+            all.members.begin(), all.members.end(), name,
+            [](const MemberFindings& each, const Bytes& wanted) { return each.member < wanted; });
+        const bool was_asked = position != all.members.end() && position->member == name;
+        if (was_asked && position->answered)
+            continue;
+        all.absent.push_back(host);
+        if (!was_asked && host.status == "failed") {
+            all.members.insert(position,
+                               MemberFindings{name, false, "it has failed and has not returned"});
+        }
+    }
+}
+
 Result<ClusterFindings> collect_findings(const Context& context) {
     const auto forwarded = forward(context, {.all = true, .name = Bytes(commands::doctor.name)});
     if (!forwarded)
         return forwarded.error();
     ClusterFindings all;
+    std::vector<api::AbsentHost> absent;
     for (const api::ForwardedReply& each : forwarded->replies) {
         const Result<api::DoctorReply> reply = each.as<api::DoctorReply>();
         all.members.push_back(
             reply ? MemberFindings{each.member, true, {}, reply->findings, reply->notes}
                   : MemberFindings{each.member, false, reply.error().text});
+        if (!reply)
+            continue;
+        absent.insert(absent.end(), reply->absent.begin(), reply->absent.end());
+        if (reply->searching)
+            all.members.back().findings.push_back(searching_finding());
     }
+    add_absent_hosts(absent, all);
     add_ring_findings(context, all.findings);
     return all;
 }
@@ -230,8 +275,9 @@ void add_doctor_command(CommandTable& table) {
         {"doctor", Topic::Diagnostics, "Check agents for problems and suggest remedies",
          "doctor\ndoctor --all",
          "Checks the last few minutes, and exits with code 4 if it finds a problem. With --all, a "
-         "member that does not answer is a problem too. A remedy is meant for the host that "
-         "reports it. Notes, such as a list of failed members, do not change the exit code.\n\n"
+         "member that does not answer is a problem too, as are an invited host that has failed and "
+         "an agent that has not found its cluster yet. A remedy is meant for the host that reports "
+         "it. Notes, such as a list of absent hosts, do not change the exit code.\n\n"
          "On the host, it looks for stalls, a poor health score, clock steps, service instances "
          "that are down or damped, hooks that fail or cannot run, an incomplete reload, member "
          "data from a cloned disk, and state, history or logs that cannot be written. It reports "

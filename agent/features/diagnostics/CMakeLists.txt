@@ -10,6 +10,7 @@ add_library(muster_diagnostics STATIC
     kv_findings.cpp
     lock_findings.cpp
     loop_lag.cpp
+    member_notes.cpp
     partition_detector.cpp
     service_findings.cpp)
-target_link_libraries(muster_diagnostics PUBLIC muster_events muster_hooks muster_node)
+target_link_libraries(muster_diagnostics PUBLIC muster_events muster_hooks muster_node PRIVATE muster_api_protocol)

@@ -122,6 +122,33 @@ bool HostDriver::misses_host() const {
                                   list()->contents.counters.end(), is_absent);
 }
 
+// The reconnect list remembers a failure after the member is reaped, and across restarts.
+std::optional<std::vector<HostDriver::Absence>> HostDriver::absences() const {
+    if (!list() || !has_view(core_.joins.phase()))
+        return std::nullopt;
+    std::map<BytesView, TimePoint> failures;
+    core_.cluster.reconnect_list().for_each(
+        [&](const Bytes& name, const Endpoint& /*address*/, TimePoint failed) {
+            // A member that was alive when this node stopped is restored as having failed at the
+            // start, but it may as well have left.
+            if (failed != restored_at_)
+                failures.emplace(name, failed);
+        });
+    std::vector<Absence> absent;
+    for (const auto& [name, counter] : list()->contents.counters) {
+        if (name == core_.name || !list()->contents.is_listed(name) || is_live(name))
+            continue;
+        const cluster::Member* member = core_.cluster.members().find(name);
+        if (member != nullptr && member->status == cluster::Status::Left)
+            absent.push_back({name, cluster::Status::Left, member->since});
+        else if (const auto failure = failures.find(name); failure != failures.end())
+            absent.push_back({name, cluster::Status::Failed, failure->second});
+        else
+            absent.push_back({name});
+    }
+    return absent;
+}
+
 // A member's invitation may arrive after the member. A prune says that the host is gone for good.
 void HostDriver::note_address(const Bytes& name) {
     if (name == core_.name)
@@ -424,7 +451,8 @@ void HostDriver::forget_former_cluster(TimePoint now, Effects& effects) {
          "this host was enrolled in another cluster, so it forgets its former members"});
 }
 
-void HostDriver::restore(TimePoint /*now*/, const std::vector<cluster::SavedMember>& members) {
+void HostDriver::restore(TimePoint now, const std::vector<cluster::SavedMember>& members) {
+    restored_at_ = now;
     for (const cluster::SavedMember& member : members)
         if (has_foreign_list_)
             restored_.push_back(member.name);

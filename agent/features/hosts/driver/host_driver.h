@@ -25,6 +25,13 @@ public:
         "this agent takes its key only from the host list (use `muster keys rotate` on a host "
         "with an identity)";
 
+    // A listed host that is not a live member.
+    struct Absence {
+        Bytes name;
+        cluster::Status status = cluster::Status::None;  // Failed, Left, or None if it is not known
+        TimePoint since = never;                         // `never` with Status::None
+    };
+
     HostDriver(const Core& core, const NodeConfig& config, Random random);
 
     // ---- inputs; REQUIRES: has_identity() ----
@@ -54,6 +61,8 @@ public:
     // Returns true if every listed host's address is known, so that a start need not wait for the
     // identity's seeds. The search still tries them while a host is absent.
     bool knows_all_hosts() const;
+    // Returns the absent hosts by name, or nullopt while the node has no list or no view.
+    std::optional<std::vector<Absence>> absences() const;
 
     // ---- Feature ----
 
@@ -125,6 +134,7 @@ private:
     bool may_list_evicted_ = true;  // the member table must be checked
     TimePoint last_poll_;
     TimePoint last_periodic_;
+    TimePoint restored_at_ = never;
     TimePoint next_stranger_ = TimePoint::min();  // limits the requests to unknown addresses
     std::optional<TimePoint> key_changed_at_;
     std::optional<Endpoint> unlisted_at_;

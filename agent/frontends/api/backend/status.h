@@ -32,6 +32,8 @@ public:
     // Returns the findings of `muster doctor`.
     virtual std::vector<Finding> findings() const = 0;
     virtual std::vector<std::string> notes() const { return {}; }
+    virtual std::vector<AbsentHost> absent_hosts() const { return {}; }
+    virtual bool is_searching() const { return false; }  // see DoctorReply::searching
     // Passes the log records that are still buffered to the subscriber, oldest first.
     virtual void replay_log(events::Subscriber& subscriber) const = 0;
 };

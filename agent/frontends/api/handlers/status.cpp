@@ -40,7 +40,7 @@ void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
 
 void report_findings(StatusBackend& status, NoBody, const Call<DoctorReply>& call) {
     call.caller().yield();  // this walks all members several times
-    call.reply({status.findings(), status.notes()});
+    call.reply({status.findings(), status.notes(), status.absent_hosts(), status.is_searching()});
 }
 
 void report_config(ConfigBackend& config, NoBody, const Call<ConfigReply>& call) {

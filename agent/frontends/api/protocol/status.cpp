@@ -1,6 +1,10 @@
 #include "agent/frontends/api/protocol/status.h"
 
+#include <algorithm>
 #include <charconv>
+
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/timestamp.h"
 
 namespace muster::api {
 
@@ -90,6 +94,19 @@ std::string to_json(const StatsReply& reply) {
             if (name != "members" && name != "rejected")
                 write_section(json, name, values);
     });
+}
+
+std::string absent_hosts_note(std::vector<AbsentHost> hosts) {
+    constexpr std::size_t max_named = 10;
+    std::stable_partition(hosts.begin(), hosts.end(),
+                          [](const AbsentHost& host) { return host.status == "failed"; });
+    const auto describe = [](const AbsentHost& host) {
+        return host.since_ns ? host.name + " (" + host.status + " at " +
+                                   format::to_rfc3339(*host.since_ns) + ")"
+                             : host.name;
+    };
+    return std::string(absent_hosts_prefix) + format::join_first(hosts, max_named, describe) +
+           "; start musterd there, or run muster evict NAME if a host is gone permanently";
 }
 
 }  // namespace muster::api

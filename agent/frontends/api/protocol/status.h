@@ -43,12 +43,33 @@ inline Finding unused_identity_finding() {
             "restart it: systemctl restart musterd"};
 }
 
+// An invited host that is not a live member.
+struct AbsentHost {
+    Bytes name = {};
+    Bytes status = {};  // "failed" or "left"; empty if the agent does not know
+    std::optional<std::int64_t> since_ns = {};  // set together with `status`
+
+    Fields fields() {
+        return {{"Name", name}, {"Status", status}, {"Since", since_ns, Field::OmitIfEmpty}};
+    }
+};
+
+// `muster doctor --all` recognises the note of any version by this prefix, so it must not change.
+inline constexpr std::string_view absent_hosts_prefix = "absent invited hosts: ";
+// Names the first ten hosts, beginning with the failed ones. REQUIRES: `hosts` is not empty.
+std::string absent_hosts_note(std::vector<AbsentHost> hosts);
+
 struct DoctorReply {
     std::vector<Finding> findings = {};
     std::vector<std::string> notes = {};  // worth knowing, but no problem of this agent
+    std::vector<AbsentHost> absent = {};
+    bool searching = false;  // the agent has no view yet, so it cannot tell who is absent
 
     Fields fields() {
-        return {{"Findings", "findings", findings}, {"Notes", notes, Field::OmitIfEmpty}};
+        return {{"Findings", "findings", findings},
+                {"Notes", notes, Field::OmitIfEmpty},
+                {"Absent", absent, Field::OmitIfEmpty},
+                {"Searching", searching, Field::OmitIfEmpty}};
     }
 };
 

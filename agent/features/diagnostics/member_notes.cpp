@@ -1,0 +1,30 @@
+#include "agent/features/diagnostics/member_notes.h"
+
+#include "agent/features/diagnostics/host_findings.h"
+
+namespace muster::diagnostics {
+namespace {
+
+std::string sorted_names(const std::set<Bytes>& names) {
+    return host_names({names.begin(), names.end()});
+}
+
+void note_missing_members(const MemberFacts& facts, Report& out) {
+    if (!facts.absent.empty())
+        out.notes.push_back(api::absent_hosts_note(facts.absent));
+    std::set<Bytes> others = facts.failed;
+    for (const api::AbsentHost& host : facts.absent)
+        others.erase(host.name);
+    if (!others.empty()) {
+        out.notes.push_back("failed members: " + sorted_names(others) +
+                            " (see `muster explain NAME`)");
+    }
+}
+
+}  // namespace
+
+void diagnose(const MemberFacts& facts, Report& out) {
+    note_missing_members(facts, out);
+}
+
+}  // namespace muster::diagnostics

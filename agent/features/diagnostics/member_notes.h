@@ -1,0 +1,19 @@
+// The notes of `muster doctor` about the cluster's members. Agents with the same view write the
+// same text, so that `muster doctor --all` prints it once. Pure.
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "agent/features/diagnostics/report.h"
+
+namespace muster::diagnostics {
+
+struct MemberFacts {
+    std::vector<api::AbsentHost> absent = {};
+    std::set<Bytes> failed = {};
+};
+
+void diagnose(const MemberFacts& facts, Report& out);
+
+}  // namespace muster::diagnostics
