@@ -114,6 +114,13 @@ void HostController::add_stats(api::Stats& stats) const {
         {"without_key_count", std::to_string(diagnostics::hosts_without_key(reply).size())},
         {"unlisted", diagnostics::host_names(diagnostics::unlisted_members(reply))},
         {"without_key", diagnostics::host_names(diagnostics::hosts_without_key(reply))}};
+    if (const auto absences = hosts_of(driver_).absences()) {
+        std::vector<Bytes> names;
+        for (const HostDriver::Absence& host : *absences)
+            names.push_back(host.name);
+        stats["hosts"]["absent_count"] = std::to_string(names.size());
+        stats["hosts"]["absent"] = diagnostics::host_names(names);
+    }
 }
 
 void HostController::add_findings(diagnostics::Report& report) const {

@@ -41,6 +41,20 @@ Row member_list_row(const api::MemberInfo& member, bool detailed) {
     return row;
 }
 
+// Tells a person what the member list cannot show.
+void warn_of_absent_hosts(const Context& context, Client& client) {
+    if (!context.terminal().is_interactive() || context.json())
+        return;
+    const Result<api::StatsReply> stats = client.call(commands::stats);
+    if (!stats)
+        return;
+    if (const auto count = api::stat_number(*stats, "hosts", "absent_count").value_or(0);
+        count > 0) {
+        context.warn(format::pluralize(count, "invited host is", "invited hosts are") +
+                     " absent: " + api::stat(*stats, "hosts", "absent") + " (see `muster doctor`)");
+    }
+}
+
 struct ListMembers final : Command {
     api::FilterRequest filter;
     bool exclude_drained = false;
@@ -101,8 +115,12 @@ struct ListMembers final : Command {
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());
-        if (!watch)
-            return show(context, client->members(filter));
+        if (!watch) {
+            const ExitStatus status = show(context, client->members(filter));
+            if (status == ExitStatus::Done)
+                warn_of_absent_hosts(context, *client);
+            return status;
+        }
         if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
             return context.fail(stream.error());
         while (show(context, client->members(filter)) == ExitStatus::Done)

@@ -24,6 +24,16 @@ groups:
           description: "Members stopped responding without leaving."
           action: "Run `muster members --status failed` and `muster explain NAME`, which also says how to remove a host that is gone."
 
+      - alert: MusterHostsAbsent
+        expr: max by (job) (muster_hosts_absent) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} invited hosts of {{ $labels.job }} are absent"
+          description: "Invited hosts have been absent for longer than a reboot takes."
+          action: "`muster doctor --all` names them. Start their agents, or run `muster evict NAME`."
+
       - alert: MusterMembersMissing
         # Members that left gracefully do not count as missing. The peak is forgotten after an hour,
         # so the last part keeps the alert firing while more members are failed than alive.

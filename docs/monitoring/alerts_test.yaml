@@ -43,6 +43,31 @@ tests:
           - labels: 'ALERTS{alertname="MusterMembersFailed", alertstate="firing", job="muster", severity="warning"}'
             value: 1
 
+  - name: MusterHostsAbsent ignores a reboot, outlasts an agent's restart and ends with an eviction
+    interval: 1m
+    input_series:
+      - series: 'muster_hosts_absent{job="muster", instance="a"}'
+        values: '0x4 1x40 0x10'
+      - series: 'muster_hosts_absent{job="muster", instance="restarts"}'
+        values: '0x4 1x10 stale 1x28 0x10'
+      - series: 'muster_hosts_absent{job="reboot", instance="c"}'
+        values: '0x4 1x20 0x30'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 34m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 36m
+        exp_samples:
+          - labels: 'ALERTS{alertname="MusterHostsAbsent", alertstate="firing", job="muster", severity="warning"}'
+            value: 1
+      - expr: *firing
+        eval_time: 48m
+        exp_samples: []
+
   - name: MusterMembersMissing needs more than half missing and ignores leaves
     interval: 1m
     input_series:

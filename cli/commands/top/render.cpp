@@ -482,6 +482,10 @@ Frame summary_lines(const Model& model, std::size_t columns, std::int64_t now_ns
     Frame lines{members_line(model, columns), leader_line(model, columns),
                 ring_line(model, columns), suspects_line(model, columns, now_ns)};
     std::vector<std::string> problems;
+    if (!cluster::tag_value(model.host_stats, "absent").empty()) {
+        problems.push_back(printable(cluster::tag_value(model.host_stats, "absent_count")) +
+                           " absent");
+    }
     for (const auto& [key, title] :
          {std::pair("unlisted", "not listed: "), {"without_key", "without the current key: "}}) {
         if (const BytesView names = cluster::tag_value(model.host_stats, key); !names.empty())

@@ -7,6 +7,8 @@ namespace {
 constexpr std::array host_scalar_metrics{
     ScalarMetric{"muster_hosts_listed", Type::Gauge, "Hosts that are invited and not evicted.",
                  "hosts", "listed_count"},
+    ScalarMetric{"muster_hosts_absent", Type::Gauge,
+                 "Invited hosts that have failed, left or never joined.", "hosts", "absent_count"},
     ScalarMetric{"muster_hosts_unlisted", Type::Gauge, "Live members that were never invited.",
                  "hosts", "unlisted_count"},
     ScalarMetric{"muster_hosts_without_key", Type::Gauge,
