@@ -51,15 +51,16 @@ public:
     void add_warnings(diagnostics::Report& report) const override {
         diagnose(diagnostics::HookFacts{.hooks = hook_status()}, report);
     }
-    void add_findings(diagnostics::Report& report) const override {
+    void add_findings(diagnostics::Report& report) const override { diagnose(facts(), report); }
+    diagnostics::HookFacts facts() const {
         const election::LeaderStatus status = driver_.leader();
         const election::Mode mode = status.mode;
-        diagnose(diagnostics::HookFacts{hook_status(), hook_specs(),
-                                        mode == election::Mode::View &&
-                                            knows_cluster(driver_.node().start_phase()),
-                                        mode == election::Mode::Off, mode == election::Mode::Quorum,
-                                        status.leader.value_or("")},
-                 report);
+        return {hook_status(),
+                hook_specs(),
+                mode == election::Mode::View && knows_cluster(driver_.node().start_phase()),
+                mode == election::Mode::Off,
+                mode == election::Mode::Quorum,
+                status.leader.value_or("")};
     }
 
 private:

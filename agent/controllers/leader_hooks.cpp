@@ -31,7 +31,7 @@ void LeaderHooks::note_hooks() {
 
 void LeaderHooks::log_new_notes() {
     diagnostics::Report report;
-    hooks_.add_findings(report);
+    diagnose_configuration(hooks_.facts(), report);  // the scheduler logs failed runs
     for (const std::string& note : report.notes)
         if (!is_in(note, logged_))
             log_.warn(note);

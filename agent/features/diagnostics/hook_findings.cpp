@@ -2,11 +2,19 @@
 
 #include <algorithm>
 
+#include "agent/features/hooks/failure_advice.h"
 #include "agent/platform/format/escape.h"
 #include "swim/base/lookup.h"
 
 namespace muster::diagnostics {
 namespace {
+
+// The dispatcher has already hidden the hook's secrets in its output.
+std::string last_error_text(const hooks::HookStatus& hook) {
+    return hook.last_why.empty()
+               ? ""
+               : "; last error: " + hooks::describe_failure(hook.last_why, hook.last_output);
+}
 
 api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
     std::string evidence =
@@ -118,32 +126,44 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
     }
 }
 
-// Reports events that have waited for longer than the hook's settings explain.
+// Reports events that have waited for longer than the hook's settings explain. Until then, a
+// failure is only a note, because a retry may succeed.
 void check_hook_backlogs(const HookFacts& facts, Report& out) {
     for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
         const hooks::HookStatus& hook = facts.hooks[i];
         const hooks::Spec& spec = facts.hook_specs[i];
         const Duration normal =
             spec.timeout + spec.batch + spec.debounce + hooks::max_wait_for_leader;
-        if (hook.oldest <= normal || hook.waiting <= hook.running ||
-            hook.breaker != hooks::CircuitBreaker::State::Closed) {
+        if (hook.breaker != hooks::CircuitBreaker::State::Closed)
+            continue;
+        if (hook.oldest <= normal || hook.waiting <= hook.running) {
+            if (hook.is_failing && hook.waiting > 0) {
+                out.notes.push_back("hook " + hook.name +
+                                    " is failing (see `muster hooks status`)" +
+                                    last_error_text(hook));
+            }
             continue;
         }
-        out.add(
-            {"hook " + hook.name + " is falling behind",
-             format::pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
-                 rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running" +
-                 (hook.waiting_reason.empty() ? "" : "; " + format::printable(hook.waiting_reason)),
-             "see muster hooks status; repair a command that hangs or fails, or raise its "
-             "`concurrency`"});
+        out.add({"hook " + hook.name + " is falling behind",
+                 format::pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
+                     rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running" +
+                     (hook.waiting_reason.empty() ? ""
+                                                  : "; " + format::printable(hook.waiting_reason)) +
+                     last_error_text(hook),
+                 "see muster hooks status; repair a command that hangs or fails, or raise its "
+                 "`concurrency`"});
     }
 }
 
 }  // namespace
 
-void diagnose(const HookFacts& facts, Report& out) {
+void diagnose_configuration(const HookFacts& facts, Report& out) {
     check_hook_conditions(facts, out);
     check_missing_copies(facts, out);
+}
+
+void diagnose(const HookFacts& facts, Report& out) {
+    diagnose_configuration(facts, out);
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);
 }

@@ -16,5 +16,7 @@ struct HookFacts {
 };
 
 void diagnose(const HookFacts& facts, Report& out);
+// The part of diagnose() that does not depend on how runs have ended.
+void diagnose_configuration(const HookFacts& facts, Report& out);
 
 }  // namespace muster::diagnostics

@@ -478,6 +478,7 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
     hook.stats.last_status = result.status;
     hook.stats.last_why = result.why;
     hook.stats.last_output = result.excerpt;
+    hook.stats.is_failing = true;
     std::string warning = "hook " + spec.name + ": " + result.why;
     const bool stopped = hook.breaker.state(timestamp.monotonic) == CircuitBreaker::State::Open;
     const unsigned attempts = group.attempts + (counts_as_attempt ? 1 : 0);
@@ -562,6 +563,8 @@ void Scheduler::end_run(Timestamp timestamp, HookState& hook, std::uint64_t id,
         handle_failure(timestamp, hook, id, result, out);
         return;
     }
+    if (result.ran)
+        hook.stats.is_failing = false;
     if (!result.ok) {
         ++hook.stats.failed;
         hook.stats.last_status = result.status;

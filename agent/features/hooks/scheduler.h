@@ -80,6 +80,7 @@ struct HookStatus {
     std::size_t overtaken = 0;           // those of `dead` that a later event has overtaken
     std::vector<Bytes> missing_on = {};  // see Survey
     bool delays_leader_change = false;   // such an event waits behind a run that has failed
+    bool is_failing = false;             // the last run for an event did not deliver it
 };
 
 class Scheduler {
