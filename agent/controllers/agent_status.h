@@ -22,6 +22,7 @@ struct AgentStatus {
     std::optional<std::uint64_t> term;
     unsigned voters_reachable = 0;  // only in quorum mode
     unsigned voters_needed = 0;
+    bool drained = false;
 };
 
 }  // namespace muster

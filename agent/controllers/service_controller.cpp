@@ -151,9 +151,15 @@ void ServiceController::add_findings(diagnostics::Report& report) const {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): the environment does not change while the agent runs
     const bool is_unit = std::getenv("INVOCATION_ID") != nullptr;
     const bool is_sandboxed = is_unit && ::prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
-    diagnose(diagnostics::ServiceFacts{local_instances(), is_sandboxed,
-                                       driver_.node().advertise().is_loopback()},
-             report);
+    const auto table = routing_table();
+    std::vector<services::Instance> drained;
+    for (const services::Catalog::Ref ref : table->catalog->candidates({}))
+        if (table->catalog->is_alive(ref) && table->catalog->is_drained(ref))
+            drained.push_back(table->catalog->instance(ref));
+    diagnose(
+        diagnostics::ServiceFacts{local_instances(), is_sandboxed,
+                                  driver_.node().advertise().is_loopback(), std::move(drained)},
+        report);
 }
 
 }  // namespace muster

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/controllers/stats.h"
+#include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/ring/rings.h"
 #include "agent/features/events/log_lines.h"
 #include "agent/features/hosts/driver/host_driver.h"
@@ -117,6 +118,7 @@ AgentStatus StatusController::summary() const {
     }
     status.voters_reachable = election.reachable;
     status.voters_needed = election.needed;
+    status.drained = agent_.driver.node().draining();
     return status;
 }
 
@@ -247,6 +249,16 @@ diagnostics::MemberFacts StatusController::member_facts() const {
         // The members of the previous run are listed as failed until they respond.
         if (member.status == cluster::Status::Failed && !is_searching())
             facts.failed.emplace(member.name);
+        if (member.status == cluster::Status::Alive &&
+            cluster::is_drained(cluster::decode_tags(member.tags))) {
+            facts.drained.emplace(member.name);
+        }
+    }
+    for (const ring::Tracker& tracker : agent_.driver.node().rings().all()) {
+        const ring::SharedMembers pending = tracker.pending();
+        for (const ring::Member& member : (pending ? pending : tracker.in_use())->members())
+            if (member.bad_weight)
+                facts.bad_weights[tracker.settings().tags.weight].insert(member.name);
     }
     return facts;
 }

@@ -33,6 +33,8 @@ std::string status_text(const AgentStatus& agent_status) {
                        (agent_status.alive == 1 ? " member" : " members") + " alive";
     if (agent_status.known > agent_status.alive)
         text += ", " + std::to_string(agent_status.known - agent_status.alive) + " unreachable";
+    if (agent_status.drained)
+        text += "; this host is drained";
     if (agent_status.mode == election::Mode::Off)
         return text;
     if (agent_status.leader) {

@@ -1,5 +1,6 @@
 #include "agent/features/diagnostics/member_notes.h"
 
+#include "agent/core/ring/member_set.h"
 #include "agent/features/diagnostics/host_findings.h"
 
 namespace muster::diagnostics {
@@ -25,6 +26,17 @@ void note_missing_members(const MemberFacts& facts, Report& out) {
 
 void diagnose(const MemberFacts& facts, Report& out) {
     note_missing_members(facts, out);
+    if (!facts.drained.empty()) {
+        out.notes.push_back(
+            "drained hosts: " + sorted_names(facts.drained) +
+            "; they get no traffic or ring keys (run muster drain off there to end that)");
+    }
+    for (const auto& [tag, members] : facts.bad_weights) {
+        out.notes.push_back("the ring weight of " + sorted_names(members) +
+                            " is invalid and counts as 1: set the tag `" + tag +
+                            "` there to a whole number from 0 to " +
+                            std::to_string(ring::max_weight));
+    }
 }
 
 }  // namespace muster::diagnostics

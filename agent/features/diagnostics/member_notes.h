@@ -2,6 +2,7 @@
 // same text, so that `muster doctor --all` prints it once. Pure.
 #pragma once
 
+#include <map>
 #include <set>
 #include <vector>
 
@@ -12,6 +13,9 @@ namespace muster::diagnostics {
 struct MemberFacts {
     std::vector<api::AbsentHost> absent = {};
     std::set<Bytes> failed = {};
+    std::set<Bytes> drained = {};
+    std::map<Bytes, std::set<Bytes>> bad_weights =
+        {};  // the members, by the name of the weight tag
 };
 
 void diagnose(const MemberFacts& facts, Report& out);

@@ -1,6 +1,7 @@
 #include "agent/features/diagnostics/service_findings.h"
 
 #include "agent/features/services/spec.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::diagnostics {
 namespace {
@@ -22,9 +23,22 @@ std::string advice_for_check(const ServiceFacts& facts, const api::CheckInfo& ch
     return advice;
 }
 
+void note_drained_instances(const ServiceFacts& facts, Report& out) {
+    if (facts.drained.empty())
+        return;
+    constexpr std::size_t max_named = 10;
+    const auto describe = [](const services::Instance& each) {
+        return each.name.to_string() + " on " + each.member;
+    };
+    out.notes.push_back(
+        "drained instances: " + format::join_first(facts.drained, max_named, describe) +
+        "; they get no traffic (run muster service drain off NAME there to end that)");
+}
+
 }  // namespace
 
 void diagnose(const ServiceFacts& facts, Report& out) {
+    note_drained_instances(facts, out);
     for (const api::InstanceInfo& instance : facts.instances) {
         if (!instance.check)
             continue;

@@ -121,6 +121,9 @@ TEST_CASE("status_text: reports the member count, leader and quorum") {
     agent_status.alive = 1;
     agent_status.known = 1;
     CHECK(status_text(agent_status) == "1 member alive");
+    AgentStatus drained = agent_status;
+    drained.drained = true;
+    CHECK(status_text(drained) == "1 member alive; this host is drained");
     agent_status.known = 4;
     agent_status.mode = election::Mode::View;
     agent_status.leader = "n1";
