@@ -4,5 +4,6 @@ muster_test(diagnostics_tests
     health_window_test.cpp
     lock_findings_test.cpp
     loop_lag_test.cpp
+    notes_test.cpp
     partition_detector_test.cpp
     LIBS muster_diagnostics)

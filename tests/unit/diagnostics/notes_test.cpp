@@ -1,0 +1,50 @@
+// The notes about members and failing hooks.
+#include <catch2/catch.hpp>
+
+#include "agent/features/diagnostics/hook_findings.h"
+#include "agent/features/diagnostics/member_notes.h"
+
+using namespace muster;
+using Catch::Matchers::Contains;
+
+TEST_CASE("doctor: a failed host is named once, and before many that never joined") {
+    diagnostics::MemberFacts facts{.failed = {"web", "uninvited"}};
+    for (int i = 0; i < 11; ++i)
+        facts.absent.push_back({"n" + std::to_string(i)});
+    facts.absent.push_back({"web", "failed", 0});
+    diagnostics::Report out;
+    diagnostics::diagnose(facts, out);
+    CHECK(out.findings.empty());
+    REQUIRE(out.notes.size() == 2);
+    CHECK_THAT(out.notes[0], Contains(": web (failed at 1970-01-01T00:00:00.000Z), n0,") &&
+                                 Contains("n8 and 2 more;"));
+    CHECK_THAT(out.notes[1], Contains("failed members: uninvited ("));
+}
+
+TEST_CASE("doctor: a failing hook is a note until it falls behind, and both give the error") {
+    diagnostics::HookFacts facts;
+    facts.hook_specs.emplace_back();
+    hooks::HookStatus& hook = facts.hooks.emplace_back();
+    hook.waiting = 1;
+    hook.last_why = "exit code 3";
+    hook.last_output = "no route";
+    const std::string error = "exit code 3; its output ends with: no route";
+    hook.is_failing = true;
+    diagnostics::Report out;
+    SECTION("while it is retried") {
+        diagnostics::diagnose(facts, out);
+        CHECK(out.findings.empty());
+        CHECK_THAT(out.notes.at(0), Contains(error));
+    }
+    SECTION("once it is behind") {
+        hook.oldest = std::chrono::hours(1);
+        diagnostics::diagnose(facts, out);
+        CHECK(out.notes.empty());
+        CHECK_THAT(out.findings.at(0).evidence, Contains(error));
+    }
+    SECTION("after a success") {
+        hook.is_failing = false;
+        diagnostics::diagnose(facts, out);
+        CHECK(out.notes.empty());
+    }
+}
