@@ -31,11 +31,15 @@ Result<void> HostListWriter::open(const std::string& directory, const std::strin
     if (!list)
         return list.error();
     if (!node.identity && !list->empty()) {
-        return Error{"this host was enrolled, but its identity is missing (run `muster invite " +
-                     node.swim.name +
-                     "` on a member and `muster enrol` here; to use a shared keyring again, "
-                     "delete " +
-                     directory + store::host_list_name + ")"};
+        return Error{
+            "this host was enrolled, but its identity is missing: start the agent with "
+            "`systemctl start musterd`, which passes /etc/credstore/musterd.identity, or name the "
+            "file with --identity or the key `identity` "
+            "(if the file is lost, run `muster invite " +
+            node.swim.name +
+            "` on a member and `muster enrol` here; to use a shared keyring again, "
+            "delete " +
+            directory + store::host_list_name + ")"};
     }
     node.host_list = *std::move(list);
     // A list that does not open is damaged or from another admin key. A member will replace it.

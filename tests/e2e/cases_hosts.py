@@ -137,6 +137,10 @@ def bad_identities_and_keys_are_refused_and_nothing_is_overwritten(run):
     second.extra = []
     done = run_in(None, *second.command([]))
     check(done.returncode == 1 and "identity is missing" in done.stderr, done.stderr)
+    remedies = ["systemctl start musterd", "--identity", "muster invite", "delete"]
+    check_equal(sorted(remedies, key=done.stderr.index), remedies, "the order of the remedies")
+    admin.use_identity(second)
+    second.start()
 
 
 @case(needs="muster")
