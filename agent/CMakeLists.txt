@@ -32,6 +32,7 @@ add_subdirectory(sim)
 add_library(muster_agent STATIC
     agent.cpp
     controllers/backup_controller.cpp
+    controllers/config_file_checker.cpp
     controllers/config_reloader.cpp
     controllers/data_controller.cpp
     controllers/history_controller.cpp

@@ -72,6 +72,7 @@ struct AgentConfig {
     std::vector<api::ConfigEntry> entries;  // the configuration as `muster config` shows it
     // Reads the configuration again. Null if it cannot be reloaded.
     std::function<Result<ReloadedConfig>()> reload;
+    CompareConfigFiles compare_files;  // null if no file can be read again
 };
 
 class Agent {

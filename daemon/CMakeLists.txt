@@ -5,6 +5,7 @@ add_library(muster_daemon STATIC
     config/effective.cpp
     config/environment.cpp
     config/event_handler.cpp
+    config/file_notes.cpp
     config/files.cpp
     config/flag_hints.cpp
     config/flags.cpp

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <exception>
+#include <functional>
 
 #include "agent/agent.h"
 #include "agent/platform/format/escape.h"
@@ -90,6 +91,12 @@ LogConfig log_config(const Settings& settings) {
     return config;
 }
 
+CompareConfigFiles file_comparison(const LoadedConfig& loaded) {
+    if (loaded.config_file.empty() || is_read_once(loaded.config_file))
+        return nullptr;
+    return std::bind_front(compare_config_files, loaded.config_file, loaded.digests);
+}
+
 // Loads the configuration again. Changes that a running agent cannot apply are listed as needing a
 // restart.
 Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
@@ -108,10 +115,15 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);
     const Settings& settings = loaded.settings;
-    return ReloadedConfig{settings.agent.hooks,     settings.agent.node.tags,
-                          settings.log.level,       changes_needing_restart(running, loaded),
-                          loaded.entries,           settings.agent.services,
-                          settings.agent.node.rings};
+    return ReloadedConfig{settings.agent.hooks,
+                          settings.agent.node.tags,
+                          settings.log.level,
+                          changes_needing_restart(running, loaded),
+                          loaded.entries,
+                          settings.agent.services,
+                          settings.agent.node.rings,
+                          loaded.skip_warnings,
+                          file_comparison(loaded)};
 }
 
 void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {
@@ -145,6 +157,7 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     AgentConfig config = take_agent_config(settings);
     SystemdService service(settings.service, process_environment().variable, log);
     config.entries = loaded.entries;
+    config.compare_files = file_comparison(loaded);
     config.reload = [&] {
         service.reloading();
         return reload_config(arguments, loaded, log);

@@ -31,12 +31,14 @@ void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& afte
 
 }  // namespace
 
-ConfigReloader::ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
+ConfigReloader::ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks,
+                               ConfigFileChecker& files, Log& log,
                                std::function<Result<ReloadedConfig>()> read,
                                std::vector<api::ConfigEntry> entries, cluster::Tags tags,
                                Rings rings)
     : monitor_(monitor),
       hooks_(hooks),
+      files_(files),
       log_(log),
       read_(std::move(read)),
       entries_(std::move(entries)),
@@ -54,8 +56,19 @@ Result<api::ReloadReply> ConfigReloader::reload() {
         return reloaded;
     }
     needs_restart_ = reloaded->needs_restart;
+    files_.set_comparison(config->compare_files);
     log_changes(*reloaded);
     return reloaded;
+}
+
+void ConfigReloader::check_files(NotesDone done) {
+    files_.check([this, done = std::move(done)](const ConfigFileNotes& found) {
+        std::vector<std::string> notes = found.skipped;
+        // The finding about a failed reload already says that the files are not in effect.
+        if (last_error_.empty())
+            notes.insert(notes.end(), found.unapplied.begin(), found.unapplied.end());
+        done(notes);
+    });
 }
 
 Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
@@ -63,7 +76,8 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
     if (const auto filters = hooks_.compile_filters(config.hooks); !filters)
         return filters.error();
     api::ReloadReply reloaded{.changed = hooks_.describe_changes(config.hooks),
-                              .needs_restart = config.needs_restart};
+                              .needs_restart = config.needs_restart,
+                              .warnings = config.warnings};
     describe_tag_changes(configured_tags_, config.tags, reloaded.changed);
     const Result<std::vector<std::string>> changed =
         monitor_.configure(config.services, config.tags);

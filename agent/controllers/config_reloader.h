@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/controllers/config_file_checker.h"
 #include "agent/controllers/reloaded_config.h"
 #include "agent/features/hooks/runner/dispatcher.h"
 #include "agent/frontends/api/backend/config.h"
@@ -23,13 +24,14 @@ public:
 
     // `read` reads the configuration again; it may be null. `entries` and `tags` are what the agent
     // started with.
-    ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
-                   std::function<Result<ReloadedConfig>()> read,
+    ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks, ConfigFileChecker& files,
+                   Log& log, std::function<Result<ReloadedConfig>()> read,
                    std::vector<api::ConfigEntry> entries, cluster::Tags tags, Rings rings);
 
     const std::vector<api::ConfigEntry>& configuration() const override { return entries_; }
     // Also logs the outcome, because a reload by signal has no client to reply to.
     Result<api::ReloadReply> reload() override;
+    void check_files(NotesDone done) override;
     // Returns why the last reload failed, or an empty string.
     const std::string& last_error() const { return last_error_; }
     // Returns the changed settings that the last successful reload could not apply.
@@ -42,6 +44,7 @@ private:
 
     ServiceMonitor& monitor_;
     hooks::Dispatcher& hooks_;
+    ConfigFileChecker& files_;
     Log& log_;
     const std::function<Result<ReloadedConfig>()> read_;
     std::vector<api::ConfigEntry> entries_;

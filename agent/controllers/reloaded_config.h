@@ -1,6 +1,7 @@
 // The parts of a reloaded configuration that a running agent can apply.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,16 @@
 
 namespace muster {
 
+// What `muster doctor` says about the configuration files.
+struct ConfigFileNotes {
+    std::vector<std::string> unapplied = {};  // they differ from those loaded, or that is unknown
+    std::vector<std::string> skipped = {};
+};
+
+// Compares the files on disk with one loaded configuration. It blocks on the disk, and must own all
+// its data, because its thread can outlive the agent.
+using CompareConfigFiles = std::function<ConfigFileNotes()>;
+
 struct ReloadedConfig {
     std::vector<hooks::Spec> hooks;
     cluster::Tags tags;
@@ -21,6 +32,8 @@ struct ReloadedConfig {
     std::vector<api::ConfigEntry> entries;   // the whole new configuration
     std::vector<services::Spec> services = {};
     std::vector<ring::RingSettings> rings = {};
+    std::vector<std::string> warnings = {};  // for the client that asked for the reload
+    CompareConfigFiles compare_files = {};
 };
 
 }  // namespace muster

@@ -139,7 +139,11 @@ std::string reload_text(const api::ReloadReply& reply) {
 
 struct ReloadConfig final : Command {
     ExitStatus run(const Context& context) override {
-        return context.show(context.request(commands::reload), reload_text);
+        const Result<api::ReloadReply> reply = context.request(commands::reload);
+        if (reply)
+            for (const std::string& warning : reply->warnings)
+                context.warn("warning: " + warning);
+        return context.show(reply, reload_text);
     }
 };
 

@@ -79,7 +79,8 @@ Environment process_environment() {
             .variables = variable_names,
             .check_program = check_program,
             .find_user = uid_of,
-            .find_group = gid_of};
+            .find_group = gid_of,
+            .list_skipped = skipped_files_in};
 }
 
 }  // namespace muster

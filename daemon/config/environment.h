@@ -37,6 +37,8 @@ struct Environment {
     std::function<std::optional<std::uint32_t>(const std::string&)> find_user = {};
     // The same for the gid of a group.
     std::function<std::optional<std::uint32_t>(const std::string&)> find_group = {};
+    // Returns the names that list_directory omits and that deserve a warning. May be null.
+    std::function<std::vector<std::string>(const std::string&)> list_skipped = {};
 };
 
 // Returns the environment of this process.

@@ -14,7 +14,6 @@ namespace muster {
 
 namespace {
 
-constexpr std::size_t max_file_size = 1 << 20;
 // A directory with more files than this is assumed to be a mistake.
 constexpr std::size_t max_files = 1000;
 
@@ -26,6 +25,18 @@ Error cannot_read(const std::string& path) {
 bool is_config_file_name(std::string_view name) {
     constexpr std::string_view suffix = ".toml";
     return name.size() > suffix.size() && name.front() != '.' && name.ends_with(suffix);
+}
+
+// Editors, package managers and operators set a file aside by extending its name, as in
+// "x.toml.dpkg-old" and "#x.toml#". But some editors add ".txt" to a new file.
+bool is_backup_name(std::string_view name) {
+    for (const char* const suffix : {"~", "#", ".bak", ".old", ".orig", ".disabled"})
+        if (name.ends_with(suffix))
+            return true;
+    for (const char* const infix : {".toml.", ".toml-", ".toml_"})
+        if (name.find(infix) != std::string_view::npos)
+            return !name.ends_with(".toml.txt");
+    return false;
 }
 
 Result<std::vector<std::string>> sorted_names_in(const std::string& directory,
@@ -92,7 +103,7 @@ Result<std::string> read_whole_file(const std::string& path) {
     // At a terminal, another read after the end would wait for a second Ctrl-D.
     while (std::feof(file.get()) == 0 && std::ferror(file.get()) == 0) {
         text.append(buffer, std::fread(buffer, 1, sizeof buffer, file.get()));
-        if (text.size() > max_file_size)
+        if (text.size() > max_config_file_size)
             return Error{path + " exceeds the 1 MiB limit for configuration files"};
     }
     if (std::ferror(file.get()) != 0)
@@ -112,6 +123,22 @@ std::optional<Result<std::vector<std::string>>> consul_files_in(const std::strin
 
 Result<std::vector<std::string>> toml_files_in(const std::string& directory) {
     return sorted_names_in(directory, is_config_file_name);
+}
+
+std::vector<std::string> skipped_files_in(const std::string& directory) {
+    std::vector<std::string> names;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(directory, error);
+         entry != std::filesystem::directory_iterator() && names.size() < max_files;
+         entry.increment(error)) {
+        const std::string name = entry->path().filename();
+        if (!name.starts_with('.') && !is_config_file_name(name) && !is_backup_name(name) &&
+            !entry->is_directory(error)) {
+            names.push_back(name);
+        }
+    }
+    std::sort(names.begin(), names.end());
+    return names;
 }
 
 }  // namespace muster

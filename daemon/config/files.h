@@ -12,6 +12,8 @@ namespace muster {
 // The path that stands for standard input.
 inline constexpr char standard_input[] = "-";
 
+inline constexpr std::size_t max_config_file_size = 1 << 20;
+
 // Returns true if `path` cannot be read a second time, as with standard input or a pipe.
 bool is_read_once(const std::string& path);
 
@@ -30,5 +32,9 @@ std::optional<Result<std::vector<std::string>>> consul_files_in(const std::strin
 // Returns the names in `folder` that end in ".toml" and do not start with a dot, sorted bytewise.
 // Returns an empty list if the directory does not exist.
 Result<std::vector<std::string>> toml_files_in(const std::string& directory);
+// Returns the sorted names of up to 1000 files that toml_files_in() omits, perhaps to the
+// operator's surprise. Dot files, backups and directories do not count. Errors are left to
+// toml_files_in().
+std::vector<std::string> skipped_files_in(const std::string& directory);
 
 }  // namespace muster

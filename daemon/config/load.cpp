@@ -24,6 +24,7 @@
 #include "daemon/config/toml_file.h"
 #include "daemon/config/validate.h"
 #include "swim/base/lookup.h"
+#include "swim/wire/digest.h"
 
 namespace muster {
 
@@ -164,6 +165,7 @@ private:
                 out_.errors.push_back(names.error().text + see_config);
             for (const std::string& name : names ? *names : std::vector<std::string>{})
                 gather_file(directory + name);
+            warn_about_skipped_files(conf_d_directory(path));
         }
         out_.settings.agent.node.rings = parse_ring_tables(ring_tables_, out_.errors);
         for (const ConfigTable& table : ring_tables_) {
@@ -175,6 +177,14 @@ private:
         }
     }
 
+    void warn_about_skipped_files(const std::string& directory) {
+        if (!environment_.list_skipped)
+            return;
+        out_.skip_warnings = skipped_file_warnings(directory, environment_.list_skipped(directory));
+        out_.warnings.insert(out_.warnings.end(), out_.skip_warnings.begin(),
+                             out_.skip_warnings.end());
+    }
+
     void gather_file(const std::string& path) {
         Result<std::string> text = environment_.read_file(path);
         if (!text) {
@@ -182,6 +192,7 @@ private:
             return;
         }
         out_.files_read.push_back(path);
+        out_.digests[path] = swim::sha256({*text});
         FileValues file = read_toml(*text, path, options_);
         swim::wipe(*text);  // it may hold a key
         out_.errors.insert(out_.errors.end(), file.errors.begin(), file.errors.end());

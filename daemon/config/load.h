@@ -8,6 +8,7 @@
 
 #include "agent/frontends/api/protocol/status.h"
 #include "daemon/config/environment.h"
+#include "daemon/config/file_notes.h"
 #include "daemon/config/flags.h"
 #include "daemon/config/settings.h"
 
@@ -39,9 +40,11 @@ struct LoadedConfig {
     // A hash of the input for each option that was set, and one for all [[ring]] tables. The values
     // themselves are not kept because they may be secret.
     std::map<std::string, std::size_t> value_hashes = {};
-    std::vector<api::ConfigEntry> entries = {};  // effective configuration; empty on errors
-    std::vector<std::string> files_read = {};    // config_file, those in conf.d, and keyrings
-    std::string config_file = {};                // empty if no file was given
+    std::vector<api::ConfigEntry> entries = {};   // effective configuration; empty on errors
+    std::vector<std::string> files_read = {};     // config_file, those in conf.d, and keyrings
+    std::string config_file = {};                 // empty if no file was given
+    FileDigests digests = {};                     // of config_file and those in conf.d
+    std::vector<std::string> skip_warnings = {};  // those of `warnings` about skipped files
 };
 
 // Returns the keys of the options that changed and need a restart, and "[[ring]]" if a ring

@@ -17,7 +17,9 @@ def validate_names_the_files_that_it_read(run):
     for path in (main, extra, extra.with_suffix(".conf")):
         path.touch()
     done = run_in(None, BINARIES["musterd"], f"--config={main}", "--ephemeral", "--validate")
-    check_equal((done.stdout, done.stderr), ("configuration is valid\n", f"read {main}\nread {extra}\n"), "the output")
+    warning, _, files = done.stderr.partition("\n")
+    check(f"skipped {extra.with_suffix('.conf')}" in warning, done.stderr)
+    check_equal((done.stdout, files), ("configuration is valid\n", f"read {main}\nread {extra}\n"), "the output")
     keyring = Path(run.directory, "keyring")
     keyring.touch(0o600)
     keyring.write_text('["AAECAwQFBgcICQoLDA0ODw=="]')

@@ -42,6 +42,7 @@ public:
     void test_hook(const std::string& hook,
                    std::function<void(const Result<hooks::HookTest>&)> done) override;
     Result<ReloadReply> reload() override;
+    void check_files(NotesDone done) override { done({}); }
     const std::vector<ConfigEntry>& configuration() const override;
 };
 

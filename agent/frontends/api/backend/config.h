@@ -1,6 +1,8 @@
 // What the local API needs to show and to reload the configuration.
 #pragma once
 
+#include <functional>
+#include <string>
 #include <vector>
 
 #include "agent/frontends/api/protocol/status.h"
@@ -10,12 +12,17 @@ namespace muster::api {
 
 class ConfigBackend {
 public:
+    using NotesDone = std::function<void(const std::vector<std::string>&)>;
+
     virtual ~ConfigBackend() = default;
 
     // Returns the configuration in effect, without secrets.
     virtual const std::vector<ConfigEntry>& configuration() const = 0;
     // Reads the configuration again and applies what can change at run time.
     virtual Result<ReloadReply> reload() = 0;
+    // Calls `done`, at once or later, with the notes of `muster doctor` about configuration files
+    // that are not in effect.
+    virtual void check_files(NotesDone done) = 0;
 };
 
 }  // namespace muster::api

@@ -38,9 +38,14 @@ void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
         stats, backend.status.warnings(), backend.members.index(), call.caller().encoding())));
 }
 
-void report_findings(StatusBackend& status, NoBody, const Call<DoctorReply>& call) {
-    call.caller().yield();  // this walks all members several times
-    call.reply({status.findings(), status.notes(), status.absent_hosts(), status.is_searching()});
+void report_findings(Backend& backend, NoBody, const Call<DoctorReply>& call) {
+    backend.config.check_files(call.then([&status = backend.status, call](const auto& file_notes) {
+        call.caller().yield();  // this walks all members several times
+        DoctorReply reply{status.findings(), status.notes(), status.absent_hosts(),
+                          status.is_searching()};
+        reply.notes.insert(reply.notes.end(), file_notes.begin(), file_notes.end());
+        call.reply(reply);
+    }));
 }
 
 void report_config(ConfigBackend& config, NoBody, const Call<ConfigReply>& call) {
@@ -59,7 +64,7 @@ void add_status_handlers(Router& router, Backend& backend) {
         [&backend](format::Encoding encoding) {
             return encode_stats({}, {}, backend.members.index(), encoding);
         };
-    router.add(commands::doctor, report_findings, backend.status);
+    router.add(commands::doctor, report_findings, backend);
     router.add(commands::config, report_config, backend.config);
     router.add(commands::reload, reload_config, backend.config);
 }

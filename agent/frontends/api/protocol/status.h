@@ -99,9 +99,12 @@ struct ConfigReply {
 struct ReloadReply {
     std::vector<std::string> changed = {};        // now in effect
     std::vector<std::string> needs_restart = {};  // in effect only after a restart
+    std::vector<std::string> warnings = {};       // about files that were skipped
 
     Fields fields() {
-        return {{"Changed", "changed", changed}, {"NeedsRestart", "needs_restart", needs_restart}};
+        return {{"Changed", "changed", changed},
+                {"NeedsRestart", "needs_restart", needs_restart},
+                {"Warnings", warnings, Field::OmitIfEmpty}};
     }
 };
 
