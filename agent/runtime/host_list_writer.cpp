@@ -30,17 +30,8 @@ Result<void> HostListWriter::open(const std::string& directory, const std::strin
     Result<Bytes> list = store::load_host_list(directory);
     if (!list)
         return list.error();
-    if (!node.identity && !list->empty()) {
-        return Error{
-            "this host was enrolled, but its identity is missing: start the agent with "
-            "`systemctl start musterd`, which passes /etc/credstore/musterd.identity, or name the "
-            "file with --identity or the key `identity` "
-            "(if the file is lost, run `muster invite " +
-            node.swim.name +
-            "` on a member and `muster enrol` here; to use a shared keyring again, "
-            "delete " +
-            directory + store::host_list_name + ")"};
-    }
+    if (!node.identity && !list->empty())
+        return store::missing_identity_error(directory, node.swim.name);
     node.host_list = *std::move(list);
     // A list that does not open is damaged or from another admin key. A member will replace it.
     if (node.identity && !hosts::open_list(node.host_list, node.identity->host_key)) {

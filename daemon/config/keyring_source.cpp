@@ -100,6 +100,9 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
     if (credential.empty()) {
         if (!had_keys || settings.allow_unencrypted || settings.agent.node.identity)
             return {};
+        // After `muster init`, a host has no keyring until its host list changes.
+        if (file_exists(environment, data_dir + store::host_list_name))
+            return store::missing_identity_error(data_dir, settings.agent.node.swim.name);
         return Error{"the last run in " + data_dir +
                      " encrypted its gossip, but no key is configured and " + file +
                      " is missing (copy the keyring from another member, or set allow_unencrypted "

@@ -139,6 +139,9 @@ def bad_identities_and_keys_are_refused_and_nothing_is_overwritten(run):
     check(done.returncode == 1 and "identity is missing" in done.stderr, done.stderr)
     remedies = ["systemctl start musterd", "--identity", "muster invite", "delete"]
     check_equal(sorted(remedies, key=done.stderr.index), remedies, "the order of the remedies")
+    (data_of(second) / "keyring").unlink()  # The first host has none until it invites another.
+    done = run_in(None, *second.command([]))
+    check(done.returncode == 2 and remedies[0] in done.stderr and "unencrypted" not in done.stderr, done.stderr)
     admin.use_identity(second)
     second.start()
 

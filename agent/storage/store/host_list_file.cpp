@@ -42,4 +42,16 @@ Result<void> keep_newer_host_list(const std::string& directory, const std::strin
     return set_marker(path, false);
 }
 
+Error missing_identity_error(const std::string& directory, const std::string& member) {
+    return Error{
+        "this host was enrolled, but its identity is missing: start the agent with "
+        "`systemctl start musterd`, which passes /etc/credstore/musterd.identity, or name the "
+        "file with --identity or the key `identity` "
+        "(if the file is lost, run `muster invite " +
+        member +
+        "` on a member and `muster enrol` here; to use a shared keyring again, "
+        "delete " +
+        directory + host_list_name + ")"};
+}
+
 }  // namespace muster::store

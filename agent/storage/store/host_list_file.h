@@ -21,4 +21,7 @@ Result<void> save_host_list(const std::string& directory, const std::string& key
 Result<void> keep_newer_host_list(const std::string& directory, const std::string& keyring_file,
                                   const swim::Key& host_key);
 
+// Returns the error for an agent that has a host list in `directory`, but was given no identity.
+Error missing_identity_error(const std::string& directory, const std::string& member);
+
 }  // namespace muster::store
