@@ -146,15 +146,14 @@ def config_files_on_a_stalled_disk_do_not_hang_doctor_or_the_exit(run: Run) -> N
 
 
 @case(needs="muster")
-def config_files_of_another_member_are_compared_on_request(run: Run) -> None:
+def config_files_of_another_member_reach_doctor_all(run: Run) -> None:
     cluster = run.cluster()
     first = cluster.add("muster").start()
     second = cluster.add("muster", config="").start(first)
     cluster.converge()
 
     def report() -> str:
-        done = succeeds(first, "doctor", f"--member={second.name}")
-        return done.stdout + done.stderr
+        return succeeds(first, "doctor", "--all").stdout
 
     check_equal(report().count("configuration"), 0, "the notes before the edit")
     Path(second.config).write_text(TAG)
