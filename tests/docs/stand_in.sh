@@ -29,6 +29,14 @@ start() {
     return 1
 }
 
+reload() {
+    kill -HUP "$(cat "$pid_file")" &&
+        CREDENTIALS_DIRECTORY=/run/credentials/musterd.service \
+            /usr/bin/musterd --config /etc/muster/musterd.toml --validate >>"$log" 2>&1 && return
+    echo "Job for musterd.service failed: see journalctl -u musterd" >&2
+    return 1
+}
+
 end() { # end SIGNAL
     running || return 0
     kill -s "$1" "$(cat "$pid_file")"
@@ -61,7 +69,7 @@ case $verb in
     start) start ;;
     stop) end TERM ;;
     restart | try-restart) end "${restart_signal:-TERM}" && start ;;
-    reload) kill -HUP "$(cat "$pid_file")" ;;
+    reload) reload ;;
     kill) end "$signal" ;;
     enable) [ -z "$now" ] || start ;;
     disable) [ -z "$now" ] || end TERM ;;
