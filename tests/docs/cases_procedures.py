@@ -12,6 +12,7 @@ CHAINS = (
     ("install.md", "Install the static programs", ("sha256sum", "tar")),
     ("install.md", "Install without the package", ("cmake --build", "sudo cmake --install")),
     ("maintain.md", "Drain a host", ("muster drain on",)),
+    ("maintain.md", "Change the configuration", ("systemctl reload",)),
     ("maintain.md", "Purge a host and start again", ("systemctl stop", "find")),
     ("maintain.md", "Rebuild a host under the same name", ("muster enrol",)),
     ("maintain.md", "Rename a host", ("muster enrol", "muster evict")),
@@ -49,6 +50,9 @@ def a_typo_in_the_configuration_leaves_the_agent_running(hosts):
     hosts.write("n1", "/etc/muster/conf.d/typo.toml", 'log_levle = "debug"\n')
     check_fails(hosts, "n1", block("maintain.md", "Change the configuration", "--validate"))
     check_equal(hosts.run("n1", "pgrep -x musterd"), (0, agent), "the agent's process")
+    for page, heading in (("leader.md", "Add voters"), ("maintain.md", "Replace a voter")):
+        check_fails(hosts, "n1", block(page, heading, "systemctl restart"))
+        check_equal(hosts.run("n1", "pgrep -x musterd"), (0, agent), f"the agent's process after {heading}")
 
 
 @scene("place 1 invited")

@@ -374,6 +374,33 @@ def bad_reload(w):
     w.configure(w.m2)
 
 
+@case("a file that only root can read stops the manual's restart, and doctor reports the failed reload")
+def unreadable_file(w):
+    def reload_failed():
+        return "the last reload failed" in w.m2.run("muster", "doctor", check=False)
+
+    manual = (REPOSITORY / "docs/maintain.md").read_text()
+    [block] = re.findall(r"```sh\n(musterd [^`]*--validate[^`]*)```", manual)
+    path = "/etc/muster/conf.d/private.toml"
+    w.m2.run("muster", "reload")
+    before = pid_of(w.m2)
+    w.m2.write(path, "", 0o600)
+    try:
+        check(f"cannot read {path}" in w.m2.run("muster", "doctor", check=False), "doctor does not name the file")
+        check(not reload_failed(), "doctor reports a failure before the reload")
+        check(w.m2.status("bash", "-c", block) != 0, "the block succeeds")
+        same(pid_of(w.m2), before, "the process")
+        wait_until("doctor reports the failed reload", reload_failed)
+        w.m2.run("chmod", "644", path)
+        w.m2.run("systemctl", "reload", "musterd")
+        wait_until("doctor drops the finding", lambda: not reload_failed())
+        w.m2.run("bash", "-c", block)
+        check(pid_of(w.m2) != before, "the block does not restart the agent")
+    finally:
+        w.m2.run("rm", path)
+    w.m2.run("muster", "reload")
+
+
 # ---- restart ----
 
 FLAPS = ("member-failed", "member-leave", "member-join", "member-reap", "conflict")
