@@ -5,6 +5,7 @@
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/session.h"
+#include "cli/commands/members.h"
 #include "cli/member_option.h"
 #include "cli/table.h"
 
@@ -73,6 +74,7 @@ struct LeaderShow final : MusterdCommand {
         const Clock::time_point deadline =
             timeout ? Clock::now() + std::chrono::ceil<Clock::duration>(*timeout)
                     : Clock::time_point::max();
+        warn_if_looking_for_cluster(context, client);
         // Subscribe before the first request, so that no change is missed in between.
         if (wait) {
             if (const auto stream = client.subscribe(commands::stream, {events}); !stream)

@@ -41,17 +41,22 @@ Row member_list_row(const api::MemberInfo& member, bool detailed) {
     return row;
 }
 
+// Returns the agent's stats if the output goes to a terminal. Scripts and cron jobs get no
+// warnings.
+api::StatsReply stats_for_warnings(const Context& context, Client& client) {
+    if (!context.terminal().is_interactive())
+        return {};
+    Result<api::StatsReply> stats = client.call(commands::stats);
+    return stats ? *std::move(stats) : api::StatsReply();
+}
+
 // Tells a person what the member list cannot show.
 void warn_of_absent_hosts(const Context& context, Client& client) {
-    if (!context.terminal().is_interactive() || context.json())
-        return;
-    const Result<api::StatsReply> stats = client.call(commands::stats);
-    if (!stats)
-        return;
-    if (const auto count = api::stat_number(*stats, "hosts", "absent_count").value_or(0);
+    const api::StatsReply stats = stats_for_warnings(context, client);
+    if (const auto count = api::stat_number(stats, "hosts", "absent_count").value_or(0);
         count > 0) {
         context.warn(format::pluralize(count, "invited host is", "invited hosts are") +
-                     " absent: " + api::stat(*stats, "hosts", "absent") + " (see `muster doctor`)");
+                     " absent: " + api::stat(stats, "hosts", "absent") + " (see `muster doctor`)");
     }
 }
 
@@ -116,6 +121,7 @@ struct ListMembers final : Command {
         if (!client)
             return context.fail(client.error());
         if (!watch) {
+            warn_if_looking_for_cluster(context, *client);
             const ExitStatus status = show(context, client->members(filter));
             if (status == ExitStatus::Done)
                 warn_of_absent_hosts(context, *client);
@@ -304,6 +310,11 @@ struct EstimateRtt final : ClientCommand {
 };
 
 }  // namespace
+
+void warn_if_looking_for_cluster(const Context& context, Client& client) {
+    if (api::stat(stats_for_warnings(context, client), "life", "joined") == "false")
+        context.warn("warning: the agent is still looking for its cluster, so this may change");
+}
 
 std::string members_text(const api::MembersReply& reply, bool detailed) {
     std::vector<Row> rows{

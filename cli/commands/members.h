@@ -12,6 +12,9 @@ void add_member_commands(CommandTable& table);
 // Declares --status, --name, --tag and --exclude-drained.
 void declare_member_filter(FlagSet& flags, api::FilterRequest& filter, bool& exclude_drained);
 
+// Warns at a terminal if the agent is not ready. Call before the request whose reply is in doubt.
+void warn_if_looking_for_cluster(const Context& context, Client& client);
+
 // Returns a table sorted by name. Scripts and shell completion rely on its header line and on the
 // name being the first column.
 std::string members_text(const api::MembersReply& reply, bool detailed);

@@ -39,10 +39,10 @@ def wait_for_reap(gone: MusterAgent, *agents: MusterAgent) -> None:
     wait_until(lambda: all(gone.name not in agent.table() for agent in agents), 60, f"the reap of {gone}")
 
 
-def members_warning_at_terminal(agent: MusterAgent) -> str:
+def warning_at_terminal(agent: MusterAgent, command: str = "members") -> str:
     outer, inner = pty.openpty()
     try:
-        return subprocess.run([BINARIES["muster"], f"--api={agent.socket}", "members"], stdout=inner,
+        return subprocess.run([BINARIES["muster"], f"--api={agent.socket}", command], stdout=inner,
                               stderr=subprocess.PIPE, text=True, timeout=30, check=True).stderr
     finally:
         os.close(outer)
@@ -88,7 +88,7 @@ def a_host_that_left_or_never_joined_is_a_note_and_is_counted(run: Run) -> None:
         wait_until(lambda: f"\nmuster_hosts_absent {count}\n".encode() in answer(first, "/metrics").body, 10,
                    f"a gauge of {count}")
         check_equal(f"{count} absent" in succeeds(first, "top", "--once").stdout, count > 0, "the count in top")
-        check_equal(members_warning_at_terminal(first).count("\n"), min(count, 1), "the warnings at a terminal")
+        check_equal(warning_at_terminal(first).count("\n"), min(count, 1), "the warnings at a terminal")
         check_equal(succeeds(first, "members").stderr, "", "the warnings in a pipe")
 
     check_count(0)
@@ -100,7 +100,7 @@ def a_host_that_left_or_never_joined_is_a_note_and_is_counted(run: Run) -> None:
     for flags in (), ("--all",):
         wait_for_note(first, f"absent invited hosts: {second.name}, unused;", *flags)
     check_count(2)
-    check(f"2 invited hosts are absent: {second.name}, unused" in members_warning_at_terminal(first), "the names")
+    check(f"2 invited hosts are absent: {second.name}, unused" in warning_at_terminal(first), "the names")
     second.start()
     wait_for_members(agents)
     admin.run(first, "evict", "unused")

@@ -1,0 +1,107 @@
+"""What a restarted agent answers before it is ready, and at that moment (docs/networks.md)."""
+import contextlib
+import json
+import socket
+
+from cases_doctor_notes import WEB, warning_at_terminal
+from harness.agents import run_in
+from harness.cases import case
+from harness.enrolment import form_enrolled, succeeds
+from harness.waiting import check, check_equal, wait_until
+from harness.world import World
+
+WARNING = "still looking for its cluster"
+
+
+def get(agent, path):
+    """Returns the status and the body."""
+    output = run_in(None, "curl", "-s", "-w%{http_code}", "--unix-socket", agent.socket, f"localhost/{path}").stdout
+    return int(output[-3:]), output[:-3]
+
+
+def form_pair(run, is_invited):
+    world, cluster = run.closing(World(2)), run.cluster()
+    leader, follower = (cluster.add("muster", host=host, data=True, profile="lan", config=config)
+                        for host, config in zip(world.hosts, (WEB, "")))
+    if is_invited:
+        form_enrolled(cluster.agents)
+    else:
+        follower.extra.append(f"--join={leader.start().ip}")
+        follower.start()
+    wait_until(lambda: follower.cli("pick", "web").returncode == 0, 30, "the leader's service")
+    return world, leader, follower
+
+
+def start_under_manager(run, agent):
+    """Returns the socket on which the agent notifies its service manager."""
+    manager = run.closing(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+    manager.bind(f"{agent.socket}.notify")
+    agent.under = ["env", f"NOTIFY_SOCKET={manager.getsockname()}"]
+    agent.start()
+    return manager
+
+
+def reports_ready(manager, seconds):
+    manager.settimeout(seconds)
+    with contextlib.suppress(TimeoutError, BlockingIOError):
+        return any(b"READY=1" in manager.recv(4096) for _ in range(100))
+    return False
+
+
+def check_late_link(run, is_invited):
+    world, leader, follower = form_pair(run, is_invited)
+    follower.terminate()
+    world.cut(world.hosts[:1], world.hosts[1:])
+    manager = start_under_manager(run, follower)
+    check_equal(follower.json("leader")["leader"], leader.name, "the leader before the link is up")
+    for command in ("members", "leader"):
+        check_equal(succeeds(follower, command).stderr, "", f"the errors of {command} in a script")
+        check(WARNING in warning_at_terminal(follower, command), f"{command} warns at a terminal")
+    for path in ("healthz/ready", "v1/services", "v1/ring/owners?key=a", "v1/data", "v1/locks"):
+        check_equal(get(follower, path)[0], 503, f"the status of {path}")
+    check(not reports_ready(manager, 0), "the agent is not ready before the link is up")
+
+    world.heal()
+    check(reports_ready(manager, 30), "the agent becomes ready")
+    members, elected, ring, services = (json.loads(get(follower, f"v1/{path}")[1])
+                                        for path in ("members", "leader", "ring", "services"))
+    check_equal([each["status"] for each in members["members"]], ["alive"] * 2, "the members")
+    check_equal(elected["leader"], leader.name, "the leader")
+    check_equal(len(ring["members"]), 2, "the ring's members")
+    check_equal([(each["member"], each["healthy"]) for each in services["instances"]], [(leader.name, True)],
+                "the instances")
+    check_equal(get(follower, "healthz/ready")[0], 200, "the status of healthz/ready")
+    for command in ("members", "leader"):
+        check_equal(warning_at_terminal(follower, command), "", f"the warnings of {command}")
+
+
+@case(budget=90, needs="root")
+def an_invited_host_behind_a_late_link_is_ready_only_with_the_view_of_its_cluster(run):
+    check_late_link(run, is_invited=True)
+
+
+@case(budget=90, needs="root")
+def a_host_with_seeds_behind_a_late_link_is_ready_only_with_the_view_of_its_cluster(run):
+    check_late_link(run, is_invited=False)
+
+
+@case(budget=90, needs="root")
+def the_first_host_after_a_power_cut_leads_when_it_reports_ready(run):
+    _, leader, follower = form_pair(run, is_invited=True)
+    succeeds(follower, "tags", "set", "saved=yes")
+    follower.kill()
+    leader.kill()
+    check(reports_ready(start_under_manager(run, follower), 30), "the agent becomes ready")
+    succeeds(follower, "leader", "--am-i", "--unfenced")
+    succeeds(follower, "ring", "owners", "a")
+    check("ready without joining" not in follower.log(), "the agent had its view before ready_timeout")
+
+
+@case(budget=90, needs="root")
+def an_invited_host_whose_peer_had_left_is_ready_at_once(run):
+    _, leader, follower = form_pair(run, is_invited=True)
+    leader.terminate()
+    succeeds(follower, "wait", f"--member={leader.name}=left", "--timeout=30s")
+    follower.terminate()
+    check_equal(get(follower.start(), "healthz/ready")[0], 200, "the status of healthz/ready")
+    succeeds(follower, "leader", "--am-i", "--unfenced")
