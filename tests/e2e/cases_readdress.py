@@ -1,5 +1,6 @@
 """A host loses an address, or gets another one, while its agent runs."""
 from harness.cases import case
+from harness.enrolment import form_enrolled, succeeds
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
 
@@ -161,3 +162,23 @@ def an_agent_on_an_interface_follows_its_lease_but_not_to_a_second_subnet(run):
     tunnel(host, "add")
     cluster.converge(deadline=60)
     check("address is gone" not in agent.cli("doctor").stdout, "the finding ends with the move")
+
+
+@case(budget=180, needs="root")
+def a_join_after_both_hosts_have_moved_warns_until_it_takes_effect(run):
+    world, cluster = run.closing(World(2)), run.cluster()
+    first, second = (cluster.add("muster", host=host, bind="", data=True, profile="lan") for host in world.hosts)
+    form_enrolled(cluster.agents)
+    check_equal(succeeds(second, "join", first.ip).stderr, "", "the warnings of an ordinary join")
+    for host in world.hosts:
+        tunnel(host, "del")
+    for number, (host, agent) in enumerate(zip(world.hosts, cluster.agents), 101):
+        agent.ip = host.ip = f"{world.network}.{number}"
+        tunnel(host, "add")
+    for agent, peer in ((first, second), (second, first)):
+        succeeds(agent, "wait", f"--member={peer.name}=failed", "--timeout=30s")
+        wait_until(lambda: advertised(agent) == agent.ip, 20, f"the new address of {agent}")
+    check("repeat the join" in succeeds(second, "join", first.ip).stderr, "the early join warns")
+    check(f"muster join {first.ip}" in second.cli("doctor").stdout, "doctor advises a join")
+    wait_until(lambda: not succeeds(second, "join", first.ip).stderr, 90, "a join without a warning", every=5)
+    cluster.converge()

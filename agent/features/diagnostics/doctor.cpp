@@ -427,18 +427,35 @@ void check_reload(const Facts& facts, Report& out) {
     }
 }
 
+// Waiting does not help an agent that is alone, because no member would bring it the change.
+std::string name_holder_remedy(const Facts& facts) {
+    if (!facts.alone)
+        return history::name_conflict_advice(facts.is_enrolled);
+    return "no member is reachable to accept it, so start one. If the host at that address is "
+           "gone, "
+           "you can instead restart musterd here, which lets this agent lead";
+}
+
+std::string conflict_remedy(const Facts& facts, const Facts::Conflict& conflict) {
+    std::string advice = history::name_conflict_advice(facts.is_enrolled);
+    if (!facts.alone || conflict.own)
+        return advice;
+    return "if both hosts have new addresses, run muster join " + conflict.other +
+           ", and repeat that after a minute if it warns. Otherwise, " + advice;
+}
+
 void check_name_conflicts(const Facts& facts, Report& out) {
     if (facts.name_holder) {
         out.add({"the other members have not accepted this agent",
                  "they list its name at " + facts.name_holder->to_string() + ", but it is at " +
                      facts.advertise.plain().to_string(),
-                 history::name_conflict_advice(facts.is_enrolled)});
+                 name_holder_remedy(facts)});
     }
     for (const Facts::Conflict& conflict : facts.conflicts) {
         out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
                               : "two hosts use the name " + conflict.name,
                  conflict.other + " recently claimed the name of " + conflict.ours,
-                 history::name_conflict_advice(facts.is_enrolled) +
+                 conflict_remedy(facts, conflict) +
                      (". This finding ends " + rounded(HealthWindow::conflict_ttl) +
                       " after the last claim")});
     }

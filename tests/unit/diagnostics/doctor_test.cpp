@@ -530,3 +530,13 @@ TEST_CASE("warnings: muster info lists its conditions in a fixed order") {
     for (std::size_t i = 0; i < all.size(); ++i)
         CHECK_THAT(all[i], Contains(expected[i]));
 }
+
+TEST_CASE("diagnose: tells an agent that is alone how to end a name conflict") {
+    Facts facts = healthy();
+    facts.alone = GENERATE(false, true);
+    facts.conflicts = {{"n3", "10.0.0.3:7946", "10.0.5.3:7946", false}};
+    CHECK(Contains("muster join 10.0.5.3:7946").match(only(facts).remedy) == facts.alone);
+    facts.conflicts.clear();
+    facts.name_holder = *Endpoint::parse("10.0.0.3:7946", 0);
+    CHECK(Contains("restart musterd").match(only(facts).remedy) == facts.alone);
+}
