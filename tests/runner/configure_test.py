@@ -37,9 +37,9 @@ class InstallFolders(ProjectTest):
 
     def check_units(self, prefix: str, bindir: str) -> None:
         self.install("systemd", prefix)
-        for unit in ("musterd", "musterd-hook@"):
+        for unit, start in (("musterd", "ExecStart="), ("musterd-hook@", "    ")):
             text = (self.folder / f"stage{prefix}/lib/systemd/system/{unit}.service").read_text()
-            self.assertIn(f"\nExecStart={bindir}/muster", text)
+            self.assertIn(f"\n{start}{bindir}/muster", text)
 
     def check_zsh(self, prefix: str, expected: str) -> None:
         for name in ("muster", "completions/_muster", "completions/muster.bash", "completions/muster.fish"):
