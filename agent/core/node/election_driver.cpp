@@ -111,7 +111,7 @@ bool ElectionDriver::knows_candidates() const {
 void ElectionDriver::restore(const Snapshot& snapshot) {
     saved_term_ = snapshot.last_term;
     for (const cluster::SavedMember& member : snapshot.members)
-        if (member.status == cluster::Status::Alive)
+        if (was_present(member.status))
             presumed_alive_.insert(member.name);
 }
 

@@ -505,6 +505,19 @@ TEST_CASE("View leader: the first host to boot after a power cut leads when it s
     CHECK(claims.hosts() == Hosts{1});
 }
 
+TEST_CASE(
+    "View leader: after a shutdown of all hosts, a follower does not lead before it is ready") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    sim.start(2);
+    sim.leave(0);
+    REQUIRE(sim.run_until([&] { return sim.sees(1, 0, Status::Leaving); }, 10s));
+    sim.stop_for_restart(1);
+    sim.run_for(1min);
+    sim.boot(1);
+    REQUIRE(sim.run_until([&] { return sim.leader(1).self; }, startup_period + 1ms));
+    CHECK(has_view(sim.node(1).start_phase()));
+}
+
 TEST_CASE("View leader: a host whose leader had left or failed is ready and leads at once") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     sim.start(2);
