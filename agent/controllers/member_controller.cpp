@@ -1,5 +1,7 @@
 #include "agent/controllers/member_controller.h"
 
+#include <algorithm>
+
 #include <memory>
 #include <utility>
 
@@ -48,6 +50,16 @@ std::string MemberController::former_address_warning(const std::vector<Endpoint>
     if (const auto& holder = node().name_holder(); holder && !holder->released_at) {
         return "the join has not taken effect yet: the peer still has this agent's name at " +
                holder->address.to_string() + " (see `muster doctor`)";
+    }
+    // A peer that is still moving does not claim its new address yet, so it causes no conflict.
+    const std::vector<MemberView> members = driver_.members();
+    const auto is_joined = [&](const MemberView& member) {
+        return member.status == cluster::Status::Alive && is_in(member.endpoint.plain(), peers);
+    };
+    if (discovery_.has_just_moved() && std::none_of(members.begin(), members.end(), is_joined)) {
+        return "this host's address has just changed, and the peer may still have this agent's "
+               "name at the former one: check `muster members` in a minute, and repeat the join if "
+               "a host is missing";
     }
     return {};
 }

@@ -81,6 +81,8 @@ public:
     // Returns "ADDRESS: ERROR" for each seed that did not respond. Unless this agent is `alone`,
     // addresses of known members are left out, because their failure is reported elsewhere.
     std::vector<std::string> silent_seeds(bool alone) const;
+    // Returns true if the advertised address has changed within the last minute, or is about to.
+    bool has_just_moved() const;
     // Returns "ADDRESS: ERROR" and its code for each seed that is in another cluster.
     std::vector<Error> declined_seeds() const;
     // Returns why the last run of `join_command` failed, or an empty string.
@@ -121,6 +123,7 @@ private:
     Rebind rebind_;
     TimePoint next_address_check_ = never;
     TimePoint network_wait_ends_{};
+    TimePoint moved_at_ = TimePoint::min();
     AddressWatch watch_{loop_};
     Endpoint last_answered_at_;
     TimePoint last_answer_check_;

@@ -164,8 +164,7 @@ def an_agent_on_an_interface_follows_its_lease_but_not_to_a_second_subnet(run):
     check("address is gone" not in agent.cli("doctor").stdout, "the finding ends with the move")
 
 
-@case(budget=180, needs="root")
-def a_join_after_both_hosts_have_moved_warns_until_it_takes_effect(run):
+def renumber_two_hosts(run):
     world, cluster = run.closing(World(2)), run.cluster()
     first, second = (cluster.add("muster", host=host, bind="", data=True, profile="lan") for host in world.hosts)
     form_enrolled(cluster.agents)
@@ -175,6 +174,18 @@ def a_join_after_both_hosts_have_moved_warns_until_it_takes_effect(run):
     for number, (host, agent) in enumerate(zip(world.hosts, cluster.agents), 101):
         agent.ip = host.ip = f"{world.network}.{number}"
         tunnel(host, "add")
+    return cluster, first, second
+
+
+@case(needs="root")
+def a_join_while_both_hosts_are_moving_warns(run):
+    _, first, second = renumber_two_hosts(run)
+    check("repeat the join" in succeeds(second, "join", first.ip).stderr, "the immediate join warns")
+
+
+@case(budget=180, needs="root")
+def a_join_after_both_hosts_have_moved_warns_until_it_takes_effect(run):
+    cluster, first, second = renumber_two_hosts(run)
     for agent, peer in ((first, second), (second, first)):
         succeeds(agent, "wait", f"--member={peer.name}=failed", "--timeout=30s")
         wait_until(lambda: advertised(agent) == agent.ip, 20, f"the new address of {agent}")

@@ -32,7 +32,7 @@ void check_connectivity(const Facts& facts, Report& out) {
     const std::string removal = facts.is_enrolled ? "evict" : "force-leave";
     const std::string advice =
         "check for a network partition (run muster reachability here and on another host); "
-        "run muster " +
+        "run muster join ADDRESS if all hosts have new addresses; run muster " +
         removal +
         " NAME for members that are gone permanently, but look at "
         "muster services first, because instances that still accept connections get traffic "
