@@ -184,7 +184,11 @@ std::string cluster_findings_text(const ClusterFindings& all) {
 // added as one that did not answer.
 void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindings& all) {
     std::map<Bytes, api::AbsentHost> latest;
+    std::map<Bytes, std::ptrdiff_t> reporters;
+    const auto answers = std::count_if(all.members.begin(), all.members.end(),
+                                       [](const MemberFindings& each) { return each.answered; });
     for (const api::AbsentHost& host : reports) {
+        ++reporters[host.name];
         api::AbsentHost& known = latest.try_emplace(host.name, host).first->second;
         if (host.since_ns > known.since_ns)
             known = host;
@@ -200,6 +204,8 @@ void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindin
         if (!was_asked && host.status == "failed") {
             all.members.insert(position,
                                MemberFindings{name, false, "it has failed and has not returned"});
+        } else if (was_asked && host.status == "left" && reporters[name] == answers) {
+            all.members.erase(position);  // the local agent missed the leave
         }
     }
 }

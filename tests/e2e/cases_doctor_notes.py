@@ -130,6 +130,18 @@ def a_restarted_agent_does_not_guess_how_a_host_went(run: Run) -> None:
 
 
 @case(budget=120, needs="muster")
+def a_leave_that_only_another_member_saw_is_a_note(run: Run) -> None:
+    first, second, third = agents = new_agents(run.cluster(), 3, rpc=False)
+    form_enrolled(agents)
+    first.terminate()
+    third.terminate()
+    succeeds(second, "wait", f"--member={third.name}=left", "--timeout=30s")
+    restart(second)     # A restored leave is not passed on.
+    succeeds(first.start(), "wait", f"--member={second.name}=alive", f"--member={third.name}=failed", "--timeout=30s")
+    wait_for_note(first, f"absent invited hosts: {third.name} (left at", "--all")
+
+
+@case(budget=120, needs="muster")
 def drains_and_invalid_ring_weights_are_noted_once(run: Run) -> None:
     cluster = run.cluster()
     first = cluster.add("muster").start()
