@@ -87,7 +87,7 @@ StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
                           message)) {
         return fail(RejectReason::Decrypt,
                     "the stream is encrypted with a key that this agent does not have (check both "
-                    "keyrings)",
+                    "keyrings, or that both hosts were invited to the same cluster)",
                     /*outer=*/true);
     }
     if (message.empty()) {

@@ -143,12 +143,13 @@ std::string member_names(const std::vector<Bytes>& names) {
 }
 
 // The peers' packets keep their conntrack entries alive, so the entries never expire by themselves.
-std::string conntrack_advice(const Facts& facts) {
+std::string nat_advice(const Facts& facts) {
     if (!facts.is_behind_nat)
         return "";
-    return "if this agent was restarted in a bridged container, stale conntrack entries may send "
-           "UDP to "
-           "the old container: run conntrack -D -p udp --dport " +
+    return "this host does not have the address " + facts.advertise.ip_text() +
+           ", so correct `advertise` unless a NAT forwards it; if this agent was restarted in a "
+           "bridged container, stale conntrack entries may send UDP to the old container: run "
+           "conntrack -D -p udp --dport " +
            std::to_string(facts.advertise.port()) +
            " on the container's host, or use the host's network; otherwise ";
 }
@@ -161,7 +162,7 @@ void check_udp(const Facts& facts, Report& out) {
                  std::to_string(paths.streamed) + " of " +
                      format::pluralize(paths.responded, "member", "members") +
                      " answered recent probes only over TCP",
-                 conntrack_advice(facts) + "open UDP port " + std::to_string(facts.bind.port()) +
+                 nat_advice(facts) + "open UDP port " + std::to_string(facts.bind.port()) +
                      " in both directions on all hosts, check the MTU, and check that other "
                      "members can reach " +
                      facts.advertise.plain().to_string() +
@@ -169,7 +170,7 @@ void check_udp(const Facts& facts, Report& out) {
     } else if (!paths.cut.empty()) {
         out.add({"this agent cannot reach " + member_names(paths.cut) + " directly",
                  "for over a minute, probes were answered only through other members or over TCP",
-                 conntrack_advice(facts) +
+                 nat_advice(facts) +
                      "check the routes and firewall rules between these hosts, and open port " +
                      std::to_string(facts.bind.port()) + " for UDP and TCP in both directions"});
     }

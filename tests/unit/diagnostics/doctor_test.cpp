@@ -161,6 +161,7 @@ TEST_CASE("diagnose: names stale conntrack entries only if UDP fails behind NAT"
     else
         facts.paths.cut = {"n3"};
     CHECK_THAT(only(facts).remedy, Contains("conntrack -D -p udp --dport 17946"));
+    CHECK_THAT(only(facts).remedy, Contains("correct `advertise`"));
     facts.is_behind_nat = false;
     CHECK_THAT(only(facts).remedy, !Contains("conntrack"));
 }
