@@ -132,8 +132,8 @@ std::vector<std::string> skipped_files_in(const std::string& directory) {
          entry != std::filesystem::directory_iterator() && names.size() < max_files;
          entry.increment(error)) {
         const std::string name = entry->path().filename();
-        if (!name.starts_with('.') && !is_config_file_name(name) && !is_backup_name(name) &&
-            !entry->is_directory(error)) {
+        if (!name.starts_with('.') && !name.starts_with("README") && !is_config_file_name(name) &&
+            !is_backup_name(name) && !entry->is_directory(error)) {
             names.push_back(name);
         }
     }

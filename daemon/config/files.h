@@ -33,8 +33,8 @@ std::optional<Result<std::vector<std::string>>> consul_files_in(const std::strin
 // Returns an empty list if the directory does not exist.
 Result<std::vector<std::string>> toml_files_in(const std::string& directory);
 // Returns the sorted names of up to 1000 files that toml_files_in() omits, perhaps to the
-// operator's surprise. Dot files, backups and directories do not count. Errors are left to
-// toml_files_in().
+// operator's surprise. Dot files, backups, a README and directories do not count. Errors are left
+// to toml_files_in().
 std::vector<std::string> skipped_files_in(const std::string& directory);
 
 }  // namespace muster

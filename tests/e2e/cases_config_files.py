@@ -58,7 +58,7 @@ def config_files_with_another_suffix_are_named_until_they_are_renamed(run: Run) 
 def config_files_that_are_hidden_or_backups_are_not_named(run: Run) -> None:
     agent = run.cluster().add("muster", config="")
     for name in (".x.toml", ".x.toml.swp", ".keep", "x.toml~", "#x.toml#", "x.toml.dpkg-old", "x.toml.rpmnew",
-                 "x.toml.disabled", "x.toml-20260101", "x.bak"):
+                 "x.toml.disabled", "x.toml-20260101", "x.bak", "README"):
         (conf_d(agent) / name).write_text("invalid")
     (conf_d(agent) / "archive").mkdir()
     agent.start().wait_for_log("started as")
