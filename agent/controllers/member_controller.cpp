@@ -1,7 +1,6 @@
 #include "agent/controllers/member_controller.h"
 
 #include <algorithm>
-
 #include <memory>
 #include <utility>
 

@@ -10,9 +10,8 @@ std::string sorted_names(const std::set<Bytes>& names) {
     return host_names({names.begin(), names.end()});
 }
 
-void note_missing_members(const MemberFacts& facts, Report& out) {
-    if (!facts.absent.empty())
-        out.notes.push_back(api::absent_hosts_note(facts.absent));
+// Invited hosts have a note of their own: api::absent_hosts_note().
+void note_failed_members(const MemberFacts& facts, Report& out) {
     std::set<Bytes> others = facts.failed;
     for (const api::AbsentHost& host : facts.absent)
         others.erase(host.name);
@@ -25,7 +24,7 @@ void note_missing_members(const MemberFacts& facts, Report& out) {
 }  // namespace
 
 void diagnose(const MemberFacts& facts, Report& out) {
-    note_missing_members(facts, out);
+    note_failed_members(facts, out);
     if (!facts.drained.empty()) {
         out.notes.push_back(
             "drained hosts: " + sorted_names(facts.drained) +

@@ -14,8 +14,7 @@ struct MemberFacts {
     std::vector<api::AbsentHost> absent = {};
     std::set<Bytes> failed = {};
     std::set<Bytes> drained = {};
-    std::map<Bytes, std::set<Bytes>> bad_weights =
-        {};  // the members, by the name of the weight tag
+    std::map<Bytes, std::set<Bytes>> bad_weights = {};  // the members, by the weight tag's name
 };
 
 void diagnose(const MemberFacts& facts, Report& out);

@@ -15,10 +15,11 @@ TEST_CASE("doctor: a failed host is named once, and before many that never joine
     diagnostics::Report out;
     diagnostics::diagnose(facts, out);
     CHECK(out.findings.empty());
-    REQUIRE(out.notes.size() == 2);
-    CHECK_THAT(out.notes[0], Contains(": web (failed at 1970-01-01T00:00:00.000Z), n0,") &&
-                                 Contains("n8 and 2 more;"));
-    CHECK_THAT(out.notes[1], Contains("failed members: uninvited ("));
+    REQUIRE(out.notes.size() == 1);
+    CHECK_THAT(
+        api::absent_hosts_note(facts.absent),
+        Contains(": web (failed at 1970-01-01T00:00:00.000Z), n0,") && Contains("n8 and 2 more;"));
+    CHECK_THAT(out.notes[0], Contains("failed members: uninvited ("));
 }
 
 TEST_CASE("doctor: a failing hook is a note until it falls behind, and both give the error") {

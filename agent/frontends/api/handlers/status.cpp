@@ -43,6 +43,8 @@ void report_findings(Backend& backend, NoBody, const Call<DoctorReply>& call) {
         call.caller().yield();  // this walks all members several times
         DoctorReply reply{status.findings(), status.notes(), status.absent_hosts(),
                           status.is_searching()};
+        if (!reply.absent.empty())
+            reply.notes.insert(reply.notes.begin(), absent_hosts_note(reply.absent));
         reply.notes.insert(reply.notes.end(), file_notes.begin(), file_notes.end());
         call.reply(reply);
     }));
