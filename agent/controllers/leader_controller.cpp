@@ -1,6 +1,7 @@
 #include "agent/controllers/leader_controller.h"
 
 #include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/core/election/election.h"
 #include "agent/features/events/log_lines.h"
 
 namespace muster {
