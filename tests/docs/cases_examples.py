@@ -104,7 +104,7 @@ def wireguard_keeps_its_peers_through_a_restart_and_a_malformed_key(hosts):
 
 
 @scene("place 3 invited")
-def wireguard_keeps_the_routes_of_a_fixed_member_with_any_line_ends(hosts) -> None:
+def wireguard_keeps_the_routes_of_a_fixed_member_with_an_edited_template(hosts) -> None:
     install_wireguard(hosts, "n1")
     private, gateway, other = (hosts.must("n1", "wg genkey").strip() for _ in range(3))
     hosts.write("n1", "/etc/wireguard/wg0.conf",
@@ -120,11 +120,20 @@ def wireguard_keeps_the_routes_of_a_fixed_member_with_any_line_ends(hosts) -> No
         check_equal({key: sorted(routes) for key, *routes in rows},
                     {gateway: ["10.9.0.2/32", "192.168.50.0/24"], other: ["10.9.0.3/32"]}, f"the routes {when}")
 
-    for line_end in ("\n", "\r\n", " \t\n"):
-        hosts.write("n1", "/root/template", example("templates/wireguard.mustache").replace("\n", line_end))
+    template = example("templates/wireguard.mustache")
+    key, endpoint = re.findall(r"(?m)^(?:PublicKey|Endpoint) .*\n", template)
+    for edit, edited in {
+        "no edit": template,
+        "CRLF": template.replace("\n", "\r\n"),
+        "trailing spaces": template.replace("\n", " \t\n"),
+        "no spaces": template.replace(" = ", "="),
+        "an indented key with a comment": template.replace(key, "\tpublickey  = {{tags.wg_key}} # {{name}}\n"),
+        "the key last": template.replace(key, "").replace(endpoint, endpoint + key),
+    }.items():
+        hosts.write("n1", "/root/template", edited)
         hosts.must("n1", "muster render template --write /etc/wireguard/peers.conf")
         hosts.must("n1", "sh /etc/wireguard/wireguard-sync.sh")
-        check_routes(f"with the line end {line_end!r}")
+        check_routes(f"with {edit}")
     hosts.must("n1", "rm /etc/wireguard/peers.conf; ! sh /etc/wireguard/wireguard-sync.sh")
     check_routes("after a failure")
 

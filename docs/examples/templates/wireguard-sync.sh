@@ -5,11 +5,21 @@ set -eu
 
 # Both files are read first, so that an error cannot leave wg0 with half of its configuration.
 interface=$(wg-quick strip wg0)
-# Trailing spaces and carriage returns would hide the keys, and the empty lines between the peers.
+# Trailing spaces and carriage returns would hide the empty lines between the peers.
 rendered=$(sed 's/[[:space:]]*$//' /etc/wireguard/peers.conf)
-# awk reads one peer at a time. A key is 32 bytes in base64, which limits its last digit.
+# awk reads one peer at a time. Like wg, it ignores spaces, comments and the case of "PublicKey".
+# A key is 32 bytes in base64, which limits its last digit.
 peers=$(printf '%s\n' "$rendered" | awk -v RS= -F '\n' '
-    match($0, /\nPublicKey = [A-Za-z0-9+\/]+[AEIMQUYcgkosw048]=\n/) && RLENGTH == length("\nPublicKey = \n") + 44 {
+    {
+        key = ""
+        for (i = 1; i <= NF; i++) {
+            line = $i
+            gsub(/[ \t]|#.*/, "", line)
+            if (tolower(line) ~ /^publickey=/)
+                key = substr(line, index(line, "=") + 1)
+        }
+    }
+    length(key) == 44 && key ~ /^[A-Za-z0-9+\/]+[AEIMQUYcgkosw048]=$/ {
         print
         next
     }
