@@ -34,8 +34,10 @@ private:
     swim::Swim& swim_;
     const cluster::Cluster& cluster_;
     const ElectionDriver& election_;
-    std::map<Bytes, std::uint32_t> returned_;  // incarnations by name
+    std::map<Bytes, std::uint32_t> returned_;  // the incarnation that each must refute
     TimePoint notify_at_{};
+    // The last return at which this node led. The leader is not always the first member to return.
+    TimePoint led_at_ = TimePoint::min();
 };
 
 }  // namespace muster

@@ -1,5 +1,7 @@
 // Which member leads without voters, and when it repeats `unfenced-leader`
 // (docs/internals/events.md, "A leader without voters").
+#include <set>
+
 #include "agent/features/history/leader_tracker.h"
 #include "swim/address_change.h"
 #include "swim/base/startup.h"
@@ -294,6 +296,11 @@ TEST_CASE("View leader: a refutation that crosses the verdict does not spare the
     // The leader refutes at once, but that takes longer to arrive than the suspicion lasts.
     sim.network().link(0, 1) = {.delay_min = 5s, .delay_mean = 5s};
     sim.resume(0);
+    if (GENERATE(false, true)) {  // a push/pull with the old incarnation arrives first
+        sim.network().link(0, 1) = {.delay_min = 4010ms, .delay_mean = 4010ms};
+        sim.join(0, {1});
+        sim.network().link(0, 1) = {.delay_min = 5s, .delay_mean = 5s};
+    }
     REQUIRE(sim.run_until([&] { return sim.leader(1).self; }, 20s));
     REQUIRE(sim.node(0).stats().refutations == before + 1);
     sim.network().link(0, 1) = {};
@@ -301,6 +308,56 @@ TEST_CASE("View leader: a refutation that crosses the verdict does not spare the
     CHECK(sim.converged());
     CHECK(sim.node(0).stats().refutations == before + 2);
     CHECK(claims.hosts().back() == 0);
+}
+
+TEST_CASE("View leader: changes of tags after its refutation cause no further notice") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    form(sim, 2);
+    interrupt(sim, 0, "cut", 20s);
+    REQUIRE(sim.run_until([&] { return sim.node(0).stats().refutations > 0; }, 1min));
+    for (int i = 0; i < 20; ++i) {
+        sim.run_for(500ms);
+        sim.set_tags(0, {{"version", std::to_string(i)}});
+    }
+    CHECK(sim.node(0).stats().refutations == 1);
+}
+
+TEST_CASE("View leader: a stand-in sends its notice even if another member returns first") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    form(sim, 4);
+    sim.network().partition({{0}, {1}, {2, 3}});
+    for (const char* version : {"1", "2"}) {
+        sim.set_tags(0, {{"version", version}});
+        sim.run_for(30s);
+    }
+    REQUIRE(sim.leader(2).self);
+    sim.heal();
+    sim.cut_off(0);
+    sim.run_for(40s);
+    REQUIRE(sim.leader(2).leader == sim.name(1));
+    std::set<HostId> senders;
+    sim.tap([&](const SentDatagram& sent) {
+        if (carries<swim::Suspect>(sent.packet))
+            senders.insert(sent.from);
+    });
+    sim.heal();
+    sim.settle(repair);
+    CHECK(senders == std::set<HostId>{1, 2});
+}
+
+TEST_CASE("View leader: a follower whose link keeps failing does not get it held out") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Random random(sim.seed());
+    const Duration down = 5s + random.below(6s);
+    const Duration up = 1s + random.below(6s);
+    CAPTURE(down / 1ms, up / 1ms);
+    form(sim, 3);
+    const TimePoint begin = sim.now();
+    for (int i = 0; i < 30; ++i) {
+        interrupt(sim, 2, "cut", down);
+        sim.run_for(up);
+    }
+    CHECK(sim.first(1, 0, Status::Failed, begin) == never);
 }
 
 TEST_CASE("View leader: a copy of the leader never leads, and the original keeps its role") {
