@@ -10,6 +10,7 @@
 #include "agent/frontends/api/protocol/ring.h"
 #include "agent/frontends/api/protocol/socket_path.h"
 #include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/os/service_paths.h"
 #include "cli/commands/hosts/admin.h"
 #include "cli/member_option.h"
 #include "cli/table.h"
@@ -239,7 +240,7 @@ void add_identity_finding(const Context& context, std::vector<api::Finding>& fin
         return each.finding == unused.finding;
     };
     if (!is_in(std::string(api::system_socket), context.target().sockets) ||
-        ::access(default_identity, F_OK) != 0 ||
+        ::access(os::service_identity_file, F_OK) != 0 ||
         std::any_of(findings.begin(), findings.end(), is_reported)) {
         return;
     }

@@ -14,10 +14,6 @@ namespace {
 
 constexpr char file_name[] = "/keyring";
 
-bool file_exists(const Environment& environment, const std::string& path) {
-    return !path.empty() && environment.exists && environment.exists(path);
-}
-
 // Returns a warning if the unused credential is unreadable or has keys that `used` lacks. Otherwise
 // returns an empty string.
 std::string unused_credential_warning(const swim::Keyring& used, const std::string& file,
@@ -46,7 +42,7 @@ Result<void> find_rotated_keys(Settings& settings, const Environment& environmen
     const swim::Key configured = agent.keyring.keys().front();
     agent.keyring_file =
         agent.data_dir + file_name + "-" + swim::key_fingerprint(configured.bytes());
-    if (!file_exists(environment, agent.keyring_file))
+    if (!environment.has_file(agent.keyring_file))
         return {};
     Result<swim::Keyring> keyring = environment.read_keyring(agent.keyring_file);
     if (!keyring)
@@ -79,7 +75,7 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
                              : settings.agent.data_dir.empty()
                                  ? ""
                                  : settings.agent.data_dir + file_name;
-    const bool has_file = file_exists(environment, file);
+    const bool has_file = environment.has_file(file);
     if (has_file || (is_named && credential.empty())) {
         Result<swim::Keyring> keyring = environment.read_keyring(file);
         if (!keyring)
@@ -96,13 +92,15 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
     }
     const std::string& data_dir = settings.agent.data_dir;
     const bool had_keys =
-        !data_dir.empty() && file_exists(environment, data_dir + store::encrypted_marker);
+        !data_dir.empty() && environment.has_file(data_dir + store::encrypted_marker);
     if (credential.empty()) {
         if (!had_keys || settings.allow_unencrypted || settings.agent.node.identity)
             return {};
-        // After `muster init`, a host has no keyring until its host list changes.
-        if (file_exists(environment, data_dir + store::host_list_name))
+        if (environment.has_file(data_dir + store::host_list_name)) {  // see needs_identity()
+            if (settings.identity_is_unreadable)
+                return {};
             return store::missing_identity_error(data_dir, settings.agent.node.swim.name);
+        }
         return Error{"the last run in " + data_dir +
                      " encrypted its gossip, but no key is configured and " + file +
                      " is missing (copy the keyring from another member, or set allow_unencrypted "
@@ -123,7 +121,12 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
 std::string credential_path(const Environment& environment, const char* name) {
     const char* const directory = environment.variable("CREDENTIALS_DIRECTORY");
     const std::string path = directory == nullptr ? "" : std::string(directory) + "/" + name;
-    return file_exists(environment, path) ? path : "";
+    return environment.has_file(path) ? path : "";
+}
+
+bool needs_identity(const std::string& data_dir, const Environment& environment) {
+    return !data_dir.empty() && environment.has_file(data_dir + store::host_list_name) &&
+           !environment.has_file(data_dir + file_name);
 }
 
 Result<void> find_keys(Settings& settings, const Environment& environment) {
@@ -134,7 +137,7 @@ Result<void> find_keys(Settings& settings, const Environment& environment) {
     const std::string own_file = agent.data_dir + file_name;
     if (agent.keyring_file.empty())
         agent.keyring_file = own_file;
-    if (!file_exists(environment, agent.data_dir + store::host_list_name))
+    if (!environment.has_file(agent.data_dir + store::host_list_name))
         return result;
     // The other sources may hold a key that an evicted host knows.
     const Result<swim::Keyring> stored = environment.read_keyring(own_file);

@@ -26,6 +26,10 @@ namespace muster {
 // Returns the path of a systemd credential, or an empty string if there is none.
 std::string credential_path(const Environment& environment, const char* name);
 
+// Returns true if only an identity can provide the keys for this data directory. After `muster
+// init`, a host has no keyring until its host list changes.
+bool needs_identity(const std::string& data_dir, const Environment& environment);
+
 // Sets agent.keyring, agent.keyring_file, agent.keyring_was_lost, uses_encrypt_key, seeds_keyring
 // and notes in `settings`.
 // REQUIRES: agent.data_dir has its final value.

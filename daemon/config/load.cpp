@@ -12,6 +12,7 @@
 #include "agent/platform/format/typography.h"
 #include "agent/platform/net/host_port.h"
 #include "agent/platform/net/seed.h"
+#include "agent/platform/os/service_paths.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/hook_tables.h"
@@ -32,7 +33,6 @@ namespace {
 
 using Values = std::vector<std::string>;
 
-constexpr char system_data_dir[] = "/var/lib/muster";
 constexpr char see_config[] = " (see --config)";
 
 std::size_t hash_of(const std::vector<std::vector<std::string>>& lists) {
@@ -396,10 +396,40 @@ private:
                                          "lock_groups: this host has no group named '");
     }
 
+    // Returns true if --validate is checking what musterd.service will run with. Another file may
+    // be meant for another host, so it counts only if it cannot pass without this host's identity.
+    bool validates_service() const {
+        const AgentConfig& agent = out_.settings.agent;
+        return out_.action == LoadedConfig::Action::Validate &&
+               (out_.config_file == os::service_config_file ||
+                (agent.data_dir == os::service_data_dir &&
+                 needs_identity(agent.data_dir, environment_)));
+    }
+
+    // Returns an empty string if there is no identity to read.
+    std::string find_identity() {
+        Settings& s = out_.settings;
+        if (!s.identity_file.empty())
+            return s.identity_file;
+        std::string credential = credential_path(environment_, "identity");
+        if (!credential.empty() || !validates_service())
+            return credential;
+        if (environment_.is_root) {
+            return environment_.has_file(os::service_identity_file) ? os::service_identity_file
+                                                                    : "";
+        }
+        s.identity_is_unreadable = true;
+        if (needs_identity(s.agent.data_dir, environment_)) {
+            out_.warnings.push_back(
+                std::string("the identity was not checked, because only root can read ") +
+                os::service_identity_file);
+        }
+        return "";
+    }
+
     void load_identity() {
         Settings& s = out_.settings;
-        const std::string path =
-            s.identity_file.empty() ? credential_path(environment_, "identity") : s.identity_file;
+        const std::string path = find_identity();
         if (path.empty())
             return;
         Result<std::string> text =
@@ -491,7 +521,7 @@ private:
                                        .substr(0, std::string_view(state_directory).find(':'));
                 origins_["data_dir"] = {Source::Environment, "STATE_DIRECTORY", 0};
             } else if (environment_.is_root) {
-                s.agent.data_dir = system_data_dir;
+                s.agent.data_dir = os::service_data_dir;
             } else {  // a rehearsal must not depend on the user who runs it
                 s.ephemeral = out_.action != LoadedConfig::Action::Rehearse;
             }

@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "agent/platform/format/escape.h"
+#include "agent/platform/os/service_paths.h"
 #include "daemon/config/files.h"
 #include "swim/base/lookup.h"
 
@@ -19,10 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// These are the values in musterd.service.
-constexpr char service_account[] = "muster";
-constexpr char service_config_directory[] = "/etc/muster";
-constexpr char service_state_directory[] = "/var/lib/muster";
+constexpr char service_account[] = "muster";  // as in musterd.service
 
 struct ServiceUser {
     uid_t uid;
@@ -77,7 +75,7 @@ std::vector<std::string> service_access_warnings(const LoadedConfig& loaded,
     std::error_code error;
     if (!environment.is_root || loaded.config_file.empty() || is_read_once(loaded.config_file) ||
         !fs::equivalent(fs::absolute(loaded.config_file, error).parent_path(),
-                        service_config_directory, error)) {
+                        fs::path(os::service_config_file).parent_path(), error)) {
         return {};
     }
     const auto uid = environment.find_user(service_account);
@@ -89,7 +87,9 @@ std::vector<std::string> service_access_warnings(const LoadedConfig& loaded,
     std::vector<std::string> files{loaded.config_file, conf_d_directory(loaded.config_file)};
     for (const std::string& file : loaded.files_read) {
         const auto names_file = [&](const std::string& word) { return word.ends_with(file); };
-        if (std::none_of(arguments.begin(), arguments.end(), names_file))
+        const bool is_credential =
+            file == os::service_identity_file && loaded.settings.identity_file.empty();
+        if (!is_credential && std::none_of(arguments.begin(), arguments.end(), names_file))
             files.push_back(file);
     }
     std::vector<std::string> warnings;
@@ -98,7 +98,7 @@ std::vector<std::string> service_access_warnings(const LoadedConfig& loaded,
         if (!user.is_denied(path, R_OK))
             continue;
         const fs::path obstacle = user.obstacle(path);
-        if (obstacle == service_state_directory)
+        if (obstacle == os::service_data_dir)
             continue;  // systemd gives it to the user at the start, with all its files
         const std::string warning = unreadable_warning(
             obstacle, obstacle == path && file == loaded.settings.agent.keyring_file);

@@ -10,7 +10,6 @@
 
 namespace muster::cli {
 
-inline constexpr char default_identity[] = "/etc/credstore/musterd.identity";
 inline constexpr char default_admin_key[] = "/root/muster-admin.key";
 
 swim::Key new_key();

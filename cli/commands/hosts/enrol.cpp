@@ -12,6 +12,7 @@
 #include "agent/platform/os/directories.h"
 #include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
+#include "agent/platform/os/service_paths.h"
 #include "cli/commands/hosts/admin.h"
 #include "cli/commands/hosts/seed_check.h"
 #include "cli/commands/keys/key_requests.h"
@@ -20,8 +21,6 @@
 namespace muster::cli {
 
 namespace {
-
-constexpr char default_config[] = "/etc/muster/musterd.toml";
 
 bool path_exists(const std::string& path) {
     return ::access(path.c_str(), F_OK) == 0;
@@ -105,13 +104,14 @@ public:
         const Result<std::string> report = write(context, client ? &*client : nullptr);
         if (!report)
             return context.fail(report.error());
-        const bool is_for_unit = identity_path_ == default_identity;
+        const bool is_for_unit = identity_path_ == os::service_identity_file;
         // The unit starts only on hosts that have a configuration file.
-        if (is_for_unit && !path_exists(default_config)) {
-            Result<void> result = os::make_directory(os::parent_of(default_config), 0755, "");
+        if (is_for_unit && !path_exists(os::service_config_file)) {
+            Result<void> result =
+                os::make_directory(os::parent_of(os::service_config_file), 0755, "");
             if (result)
-                result = os::replace_file(default_config, "", 0644);
-            if (!result || ::chmod(default_config, 0644) != 0)
+                result = os::replace_file(os::service_config_file, "", 0644);
+            if (!result || ::chmod(os::service_config_file, 0644) != 0)
                 return context.fail(result ? errno_text(errno) : result.error().text);
         }
         if (context.json())
@@ -141,7 +141,7 @@ protected:
     const std::optional<RunningAgent>& agent() const { return agent_; }
 
 private:
-    std::string identity_path_ = default_identity;
+    std::string identity_path_ = os::service_identity_file;
     bool force_ = false;
     std::optional<RunningAgent> agent_;
 };

@@ -10,6 +10,7 @@ muster_test(daemon_tests
     keyring_source_test.cpp
     load_test.cpp
     sd_notify_test.cpp
+    service_identity_test.cpp
     options_test.cpp
     provide_tables_test.cpp
     rehearse_test.cpp
