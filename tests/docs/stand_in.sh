@@ -4,6 +4,7 @@
 set -u
 pid_file=/run/musterd.pid
 log=/var/log/musterd.log
+unit=/mnt/systemd/musterd.service.in
 
 running() { [ -e "$pid_file" ] && kill -0 "$(cat "$pid_file")" 2>/dev/null; }
 
@@ -30,9 +31,7 @@ start() {
 }
 
 reload() {
-    kill -HUP "$(cat "$pid_file")" &&
-        CREDENTIALS_DIRECTORY=/run/credentials/musterd.service \
-            /usr/bin/musterd --config /etc/muster/musterd.toml --validate >>"$log" 2>&1 && return
+    MAINPID=$(cat "$pid_file") sh -c "$(sed -n 's,@bindir@,/usr/bin,g; s/^ExecReload=//p' "$unit")" >>"$log" 2>&1 && return
     echo "Job for musterd.service failed: see journalctl -u musterd" >&2
     return 1
 }
@@ -64,7 +63,7 @@ for word; do
         *) verb=${verb:-$word} ;;
     esac
 done
-restart_signal=$(sed -n 's/^RestartKillSignal=//p' /mnt/systemd/musterd.service.in)
+restart_signal=$(sed -n 's/^RestartKillSignal=//p' "$unit")
 case $verb in
     start) start ;;
     stop) end TERM ;;
