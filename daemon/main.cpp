@@ -122,7 +122,7 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
                           loaded.entries,
                           settings.agent.services,
                           settings.agent.node.rings,
-                          loaded.skip_warnings,
+                          loaded.reload_warnings,
                           file_comparison(loaded)};
 }
 

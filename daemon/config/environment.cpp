@@ -80,7 +80,8 @@ Environment process_environment() {
             .check_program = check_program,
             .find_user = uid_of,
             .find_group = gid_of,
-            .list_skipped = skipped_files_in};
+            .list_skipped = skipped_files_in,
+            .find_misnamed = misnamed_config_beside};
 }
 
 }  // namespace muster

@@ -47,20 +47,30 @@ std::vector<std::string> file_changes(const FileDigests& loaded, const FileDiges
 
 }  // namespace
 
-std::vector<std::string> skipped_file_warnings(const std::string& directory,
-                                               const std::vector<std::string>& names) {
-    if (names.empty())
-        return {};
+std::vector<std::string> skipped_file_warnings(const std::string& config_file,
+                                               const Environment& environment) {
+    std::vector<std::string> warnings;
+    const std::string directory = conf_d_directory(config_file);
     const auto path_of = [&](const std::string& name) {
         return format::printable(directory + "/" + name);
     };
-    return {"skipped " + format::join_first(names, max_named_files, path_of) +
-            ": the name of a configuration file must end in .toml"};
+    const std::vector<std::string> names =
+        environment.list_skipped ? environment.list_skipped(directory) : std::vector<std::string>();
+    if (!names.empty()) {
+        warnings.push_back("skipped " + format::join_first(names, max_named_files, path_of) +
+                           ": the name of a configuration file must end in .toml");
+    }
+    const std::string misnamed =
+        environment.find_misnamed ? environment.find_misnamed(config_file) : "";
+    if (!misnamed.empty()) {
+        warnings.push_back(format::printable("skipped " + misnamed + ": move its settings to " +
+                                             config_file + ", or move it into " + directory));
+    }
+    return warnings;
 }
 
 ConfigFileNotes compare_config_files(const std::string& config_file, const FileDigests& loaded) {
-    const std::string directory = conf_d_directory(config_file);
-    ConfigFileNotes notes{.skipped = skipped_file_warnings(directory, skipped_files_in(directory))};
+    ConfigFileNotes notes{.skipped = skipped_file_warnings(config_file, process_environment())};
     const Result<FileDigests> current = read_digests(config_file);
     if (!current) {
         notes.unapplied.push_back("the agent cannot load its configuration again: " +

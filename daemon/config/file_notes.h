@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/controllers/reloaded_config.h"
+#include "daemon/config/environment.h"
 #include "swim/base/bytes.h"
 
 namespace muster {
@@ -14,9 +15,9 @@ namespace muster {
 // The SHA-256 of each file, by path. The contents are not kept because they may be secret.
 using FileDigests = std::map<std::string, Bytes>;
 
-// Returns one warning about the skipped `names` in `directory`, or none if there are no names.
-std::vector<std::string> skipped_file_warnings(const std::string& directory,
-                                               const std::vector<std::string>& names);
+// Returns warnings about the skipped files beside `config_file` and in its conf.d.
+std::vector<std::string> skipped_file_warnings(const std::string& config_file,
+                                               const Environment& environment);
 
 // Compares `config_file` and its conf.d with the files that were loaded. Blocks on the disk.
 ConfigFileNotes compare_config_files(const std::string& config_file, const FileDigests& loaded);

@@ -141,4 +141,24 @@ std::vector<std::string> skipped_files_in(const std::string& directory) {
     return names;
 }
 
+std::string misnamed_config_beside(const std::string& config_file) {
+    std::filesystem::path misnamed(config_file);
+    if (misnamed.filename() != "musterd.toml")
+        return "";
+    misnamed.replace_filename("muster.toml");
+    std::error_code error;
+    const auto is_same = [&](const std::string& path) {
+        return std::filesystem::equivalent(misnamed, path, error);
+    };
+    if (!std::filesystem::is_regular_file(misnamed, error) || is_same(config_file))
+        return "";
+    const std::string directory = conf_d_directory(config_file) + "/";
+    if (const Result<std::vector<std::string>> names = toml_files_in(directory)) {
+        for (const std::string& name : *names)
+            if (is_same(directory + name))
+                return "";
+    }
+    return misnamed;
+}
+
 }  // namespace muster

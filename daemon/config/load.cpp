@@ -165,7 +165,7 @@ private:
                 out_.errors.push_back(names.error().text + see_config);
             for (const std::string& name : names ? *names : std::vector<std::string>{})
                 gather_file(directory + name);
-            warn_about_skipped_files(conf_d_directory(path));
+            add_reload_warnings(skipped_file_warnings(path, environment_));
         }
         out_.settings.agent.node.rings = parse_ring_tables(ring_tables_, out_.errors);
         for (const ConfigTable& table : ring_tables_) {
@@ -177,12 +177,11 @@ private:
         }
     }
 
-    void warn_about_skipped_files(const std::string& directory) {
-        if (!environment_.list_skipped)
-            return;
-        out_.skip_warnings = skipped_file_warnings(directory, environment_.list_skipped(directory));
-        out_.warnings.insert(out_.warnings.end(), out_.skip_warnings.begin(),
-                             out_.skip_warnings.end());
+    void add_reload_warnings(const std::vector<std::string>& warnings) {
+        for (const std::string& warning : warnings) {
+            out_.warnings.push_back(warning);
+            out_.reload_warnings.push_back(format::printable(warning));
+        }
     }
 
     void gather_file(const std::string& path) {
@@ -335,8 +334,10 @@ private:
             parse_hook_tables(hook_tables_, s.election().mode, out_.errors);
         std::move(hooks.begin(), hooks.end(), std::back_inserter(s.agent.hooks));
         for (const hooks::Spec& spec : s.agent.hooks) {
-            warn_about_event_names(spec, out_.warnings);
-            warn_about_regexes(spec, out_.warnings);
+            std::vector<std::string> filter_warnings;
+            warn_about_event_names(spec, filter_warnings);
+            warn_about_regexes(spec, filter_warnings);
+            add_reload_warnings(filter_warnings);
             // A running agent reports a missing program when the hook fails.
             if (out_.action == LoadedConfig::Action::Validate)
                 warn_about_program(spec, environment_, out_.warnings);

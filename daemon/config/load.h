@@ -40,11 +40,12 @@ struct LoadedConfig {
     // A hash of the input for each option that was set, and one for all [[ring]] tables. The values
     // themselves are not kept because they may be secret.
     std::map<std::string, std::size_t> value_hashes = {};
-    std::vector<api::ConfigEntry> entries = {};   // effective configuration; empty on errors
-    std::vector<std::string> files_read = {};     // config_file, those in conf.d, and keyrings
-    std::string config_file = {};                 // empty if no file was given
-    FileDigests digests = {};                     // of config_file and those in conf.d
-    std::vector<std::string> skip_warnings = {};  // those of `warnings` about skipped files
+    std::vector<api::ConfigEntry> entries = {};  // effective configuration; empty on errors
+    std::vector<std::string> files_read = {};    // config_file, those in conf.d, and keyrings
+    std::string config_file = {};                // empty if no file was given
+    FileDigests digests = {};                    // of config_file and those in conf.d
+    // Those of `warnings` that `muster reload` prints: about skipped files and the hooks' filters.
+    std::vector<std::string> reload_warnings = {};
 };
 
 // Returns the keys of the options that changed and need a restart, and "[[ring]]" if a ring

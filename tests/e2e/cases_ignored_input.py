@@ -6,6 +6,7 @@ from pathlib import Path
 
 from harness.agents import BINARIES, ROOT, run_in
 from harness.cases import case
+from harness.recorder import hook
 from harness.rpc import unix
 from harness.waiting import check, check_equal
 
@@ -102,3 +103,19 @@ def validate_warns_if_the_service_cannot_read_a_file(run):
     for change in ("rm -r conf.d", "chmod 640 musterd.toml; chgrp ops musterd.toml",
                    "chmod 600 musterd.toml; : >/etc/passwd", "mkdir -m 700 ../own; cd ../own; touch musterd.toml"):
         check_equal(warnings(change), [], f"the warnings after `{change}`")
+
+
+@case(needs="muster")
+def a_reload_warns_about_a_misnamed_file_and_a_wildcard_in_a_filter(run):
+    agent = run.cluster().add("muster", config="")
+    agent.config = str(Path(run.directory, "musterd.toml"))
+    config, misnamed = Path(agent.config), Path(run.directory, "muster.toml")
+    config.touch()
+    agent.start()
+    for expression, has_file in ("web-*", True), ("web-.*", False):
+        config.write_text(hook("page", "member-failed", shell=":", member=expression))
+        misnamed.touch() if has_file else misnamed.unlink()
+        done = agent.cli("reload")
+        check_equal((done.returncode, f"skipped {misnamed}" in done.stderr, "web-.*" in done.stderr),
+                    (0, has_file, has_file), f"the outcome: {done}")
+        check_equal(f"skipped {misnamed}" in agent.cli("doctor").stdout, has_file, "the note of doctor")

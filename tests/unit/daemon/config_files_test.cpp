@@ -48,3 +48,24 @@ TEST_CASE("json_files_in: lists the files that Serf reads from a directory") {
     CHECK_FALSE(json_files_in((folder / "a.json").string()));
     fs::remove_all(folder);
 }
+
+TEST_CASE("misnamed_config_beside: names a muster.toml unless a link loads it") {
+    const fs::path folder =
+        fs::temp_directory_path() / ("muster-misnamed-" + std::to_string(::getpid()));
+    const fs::path config = folder / "musterd.toml";
+    const fs::path misnamed = folder / "muster.toml";
+    fs::create_directories(folder / "conf.d");
+    std::ofstream(config) << "";
+    CHECK(misnamed_config_beside(config).empty());
+    std::ofstream(misnamed) << "";
+    CHECK(misnamed_config_beside(config) == misnamed);
+    CHECK(misnamed_config_beside(misnamed).empty());
+    CHECK(misnamed_config_beside(folder / "other.toml").empty());
+    for (const fs::path& link : {folder / "conf.d/a.toml", config}) {
+        fs::remove(link);
+        fs::create_symlink(misnamed, link);
+        CHECK(misnamed_config_beside(config).empty());
+        fs::remove(link);
+    }
+    fs::remove_all(folder);
+}
