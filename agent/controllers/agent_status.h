@@ -14,7 +14,7 @@ namespace muster {
 struct AgentStatus {
     std::size_t alive = 0;       // reachable members, including this agent
     std::size_t known = 0;       // reachable members plus those that have failed or are remembered
-    bool joined = false;         // the agent is ready: see has_view()
+    bool joined = false;         // the agent is ready: it has a view, and can list services
     bool shutting_down = false;  // the agent is shutting down or has stopped
     Duration overdue{};          // how long ago the event loop should have run its timer
     election::Mode mode = election::Mode::Off;

@@ -108,7 +108,7 @@ AgentStatus StatusController::summary() const {
     AgentStatus status;
     status.alive = reachability.alive;
     status.known = std::max(reachability.known, status.alive + agent_.driver.node().stats().failed);
-    status.joined = has_view(agent_.driver.node().start_phase());
+    status.joined = has_view(agent_.driver.node().start_phase()) && agent_.routes.is_ready();
     status.shutting_down = agent_.shutdown.in_progress() || agent_.loop.stopped();
     status.overdue = agent_.loop.overdue();
     status.mode = election.mode;

@@ -25,6 +25,10 @@ std::shared_ptr<const services::RoutingTable> RouteMonitor::table() {
     return view_->table(loop_.now(), membership_state(driver_.node()));
 }
 
+bool RouteMonitor::is_ready() {
+    return view_->is_ready(loop_.now(), membership_state(driver_.node()));
+}
+
 void RouteMonitor::tick(TimePoint now) {
     if (now < next_deadline())
         return;

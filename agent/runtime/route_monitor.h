@@ -21,6 +21,7 @@ public:
     // Call once, before any other method. REQUIRES: the driver has a node.
     void start(const services::RoutingConfig& config);
     std::shared_ptr<const services::RoutingTable> table();
+    bool is_ready();  // see RoutingView
 
     void tick(TimePoint now);
     TimePoint next_deadline() const;

@@ -1,13 +1,14 @@
 """What a restarted agent answers before it is ready, and at that moment (docs/networks.md)."""
 import contextlib
 import json
+import signal
 import socket
 
 from cases_doctor_notes import WEB, warning_at_terminal
 from harness.agents import run_in
 from harness.cases import case
 from harness.enrolment import form_enrolled, succeeds
-from harness.waiting import check, check_equal, wait_until
+from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
 
 WARNING = "still looking for its cluster"
@@ -32,12 +33,12 @@ def form_pair(run, is_invited):
     return world, leader, follower
 
 
-def start_under_manager(run, agent):
+def start_under_manager(run, agent, wait=True):
     """Returns the socket on which the agent notifies its service manager."""
     manager = run.closing(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
     manager.bind(f"{agent.socket}.notify")
     agent.under = ["env", f"NOTIFY_SOCKET={manager.getsockname()}"]
-    agent.start()
+    agent.start(wait=wait)
     return manager
 
 
@@ -105,3 +106,22 @@ def an_invited_host_whose_peer_had_left_is_ready_at_once(run):
     follower.terminate()
     check_equal(get(follower.start(), "healthz/ready")[0], 200, "the status of healthz/ready")
     succeeds(follower, "leader", "--am-i", "--unfenced")
+
+
+@case(budget=90, needs="root")
+def services_are_served_at_the_moment_of_readiness_although_a_former_peer_is_down(run):
+    world, cluster = run.closing(World(3)), run.cluster()
+    down, running, late = (cluster.add("muster", host=host, data=True, profile="lan", config=WEB)
+                           for host in world.hosts)
+    form_enrolled(cluster.agents)
+    succeeds(late, "wait", "--service=web", "--count=3", "--timeout=30s")
+    late.terminate(signal.SIGUSR1)
+    down.kill()
+    world.cut(world.hosts[:1], world.hosts[1:])
+    manager = start_under_manager(run, late, wait=False)
+    check(reports_ready(manager, 30), "the agent becomes ready")
+    for path in ("v1/services", "v1/pick?name=web", "healthz/ready"):
+        check_equal(get(late, path)[0], 200, f"the status of {path}")
+    running.kill()
+    holds_for(lambda: get(late, "healthz/ready")[0] == get(late, "v1/services")[0] == 200, 10,
+              "the agent stays ready while it loses its last peer")

@@ -96,6 +96,12 @@ const std::shared_ptr<const RoutingTable>& RoutingView::table(TimePoint now,
     return table_;
 }
 
+bool RoutingView::is_ready(TimePoint now, const MembershipState& state) {
+    if (!is_ready_)
+        table(now, state);
+    return is_ready_;
+}
+
 void RoutingView::rebuild(TimePoint now) {
     RoutingTable next{.index = state_.index};
     std::vector<Host> hosts = list_hosts_();
@@ -121,8 +127,9 @@ void RoutingView::rebuild(TimePoint now) {
     std::sort(next.doubted.begin(), next.doubted.end());
     next.catalog = std::make_shared<const Catalog>(
         hosts, table_->catalog.get(), TierInputs{tests_.results(), preferred_tags(hosts)});
-    const bool awaits_tests = awaits_first_tests(now, *next.catalog);
-    next.has_joined = (state_.has_joined && !awaits_tests) || tests_.has_found_instance();
+    const bool awaits_tests = !is_ready_ && awaits_first_tests(now, *next.catalog);
+    is_ready_ = state_.has_joined && !awaits_tests;
+    next.has_joined = is_ready_ || tests_.has_found_instance();
     // An agent that has restarted while it is cut off cannot fetch any section.
     next.is_loading = next.catalog->lacks_sections() && (state_.is_loading || doubt_);
     next.wait_reason = wait_reason(now, next, has_peer);

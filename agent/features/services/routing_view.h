@@ -56,6 +56,9 @@ public:
 
     // Returns the current table. It is built only when something has changed.
     const std::shared_ptr<const RoutingTable>& table(TimePoint now, const MembershipState& state);
+    // Returns true once the agent has joined and its first tests have ended or timed out. Later
+    // tests do not make lookups wait again.
+    bool is_ready(TimePoint now, const MembershipState& state);
 
     struct Output {
         // The caller must connect to each, within ConnectionTests::timeout, and call on_test().
@@ -92,6 +95,7 @@ private:
     std::optional<Doubt> doubt_;
     ConnectionTests tests_;
     TimePoint tests_begin_;  // when the agent joined, or stopped waiting for that
+    bool is_ready_ = false;
 
     std::shared_ptr<const RoutingTable> table_ = std::make_shared<const RoutingTable>();
     TimePoint table_expires_ = TimePoint::min();

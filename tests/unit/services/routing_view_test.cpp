@@ -344,6 +344,33 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: an agent that restarts in a minori
     CHECK(healthy() == (is_c_silent ? "db@b web@a web@b" : all));
 }
 
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: is ready when the first tests end or time out") {
+    lose_peers();
+    restart();
+    CHECK_FALSE(view().is_ready(now, state));
+    const std::vector<Endpoint> tests = view().tick(now, state).tests;
+    SECTION("all answer") {
+        CHECK_FALSE(tests.empty());
+        for (const Endpoint& endpoint : tests)
+            view().on_test(now, endpoint, TestResult::Connected);
+    }
+    SECTION("none answers") {
+        CHECK_FALSE(view().is_ready(now + 499ms, state));
+        now += 500ms;
+    }
+    CHECK(view().is_ready(now, state));
+    CHECK(table()->has_joined);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: is ready at once without tests, and then stays so") {
+    restart();
+    CHECK(view().is_ready(now, state));
+    lose_peers();
+    ++state.index;
+    CHECK(table()->has_joined);
+    CHECK(view().is_ready(now, state));
+}
+
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: a whole list waits for first checks and for peers") {
     const bool is_alone = GENERATE(false, true);
     if (is_alone)
