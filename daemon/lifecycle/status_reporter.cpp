@@ -70,6 +70,7 @@ std::string StatusReporter::next(TimePoint now, const AgentStatus& agent_status)
         ready_ = true;
         ready_alone_ = !agent_status.joined;
         ready_pending_ = false;
+        next_status_ = now;  // the last one may still show the peers as unreachable
         append_line("READY=1", message);
     } else if (ready_ && std::exchange(ready_pending_, false)) {
         append_line("READY=1", message);

@@ -1,7 +1,7 @@
 // Decides which sd_notify messages to send, and when, given the agent's status and the time. Pure.
 //
-// - READY is sent once the agent has a view of its cluster, or after `ready_timeout`.
-// - STATUS is sent when it changes, at most once a second.
+// - READY is sent once the agent is ready, or after `ready_timeout`.
+// - STATUS is sent with the first READY, and otherwise when it changes, at most once a second.
 // - WATCHDOG is sent twice per watchdog timeout, unless the agent's timers are overdue. The
 //   watchdog thus catches both a blocked event loop and one that runs without doing its work.
 #pragma once

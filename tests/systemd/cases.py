@@ -436,6 +436,13 @@ def restarts(w):
         unflapped(w, w.m2, lambda: w.m2.run("systemctl", "restart", "musterd"))
 
 
+@case("just after a restart, the status does not call healthy peers unreachable")
+def status_after_restart(w):
+    for _ in range(3):
+        said = w.m2.run("sh", "-c", "systemctl restart musterd && systemctl show musterd --property=StatusText --value")
+        check("unreachable" not in said and "alive" in said, f"the status is {said!r}")
+
+
 @case("a leader that is restarted hands over: the term rises at once, and nobody misses it")
 def leader_restarts(w):
     first = wait_until("a leader", lambda: leader(w.m1))

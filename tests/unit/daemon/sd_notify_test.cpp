@@ -163,6 +163,15 @@ TEST_CASE("StatusReporter: reports ready after joining") {
     CHECK(reports.next(at(20s), three_alive()).empty());
 }
 
+TEST_CASE("StatusReporter: READY does not leave the status from before the join") {
+    StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
+    AgentStatus agent_status = three_alive();
+    agent_status.alive = 1;
+    agent_status.joined = false;
+    CHECK_THAT(reports.next(at(0s), agent_status), Contains("2 unreachable"));
+    CHECK(reports.next(at(50ms), three_alive()) == "READY=1\nSTATUS=3 members alive");
+}
+
 TEST_CASE("StatusReporter: the timeout does not overtake the agent's own wait for its cluster") {
     StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
     reports.on_agent_started(at(1s));
