@@ -185,3 +185,13 @@ TEST_CASE("choose_advertise: a member that has only a link-local address awaits 
     CHECK(chosen(facts) == (awaits ? previous : "169.254.0.9"));
     CHECK((net::choose_advertise(facts)->reason == net::AdvertiseReason::Awaited) == awaits);
 }
+
+TEST_CASE("choose_advertise: awaits the previous IPv6 address only on the device that is bound") {
+    const std::string device = GENERATE("eth0", "eth1");
+    net::AdvertiseFacts facts =
+        host_with({{ip("fd00::3"), "eth0", 64}, {ip("fd00::9"), device, 64}});
+    facts.bind = ip("[fd00::9]:7946");
+    facts.remembered = ip("fd00::3");
+    facts.may_await = true;
+    CHECK(chosen(facts) == (device == "eth0" ? "fd00::3" : "fd00::9"));
+}
