@@ -515,15 +515,19 @@ class LiveRing:
         return self._here().ring
 
     def changed(self, seen, timeout=None):
-        """Waits for a ring that differs from `seen`. Returns None if `timeout` passes or close() was called."""
+        """Waits for a ring that differs from `seen`. Returns None if `timeout` passes or close() is called.
+
+        After close(), it waits out its timeout, so that a polling loop stays idle. Without one, it returns at once.
+        """
         copy = self._here()
+        ends_on_close = timeout is None or not copy.line.stopped.is_set()
 
         def other() -> Optional[Ring]:
             ring = copy.ring
             return ring if ring.fingerprint != seen.fingerprint else None
 
         with copy.changed:
-            copy.changed.wait_for(lambda: other() or copy.line.stopped.is_set(), timeout)
+            copy.changed.wait_for(lambda: other() or (ends_on_close and copy.line.stopped.is_set()), timeout)
             return other()
 
     @property

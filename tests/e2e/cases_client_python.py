@@ -51,3 +51,21 @@ def the_python_client_wakes_a_wait_for_a_ring_that_is_closed(run) -> None:
         check_equal(results.get(timeout=20), None, "the interrupted call's result")
         check_equal(live.changed(ring), None, "a later call's result")
         check(live.now() is ring, "now() has lost the last ring")
+
+
+@case(budget=90, needs="muster")
+def the_python_client_waits_out_a_timeout_on_a_closed_ring(run) -> None:
+    agent = run.cluster().add("muster").start()
+    agent.json("wait", "--ring-agreed", "--timeout=20s")
+    results: queue.Queue = queue.Queue()
+
+    def begin_call(timeout: float) -> None:
+        threading.Thread(target=lambda: results.put(live.changed(ring, timeout)), daemon=True).start()
+        holds_for(results.empty, 0.5, "changed() returned at once")
+
+    with muster.LiveRing(path=agent.socket) as live:
+        ring = live.now()
+        begin_call(3600)
+    check_equal(results.get(timeout=20), None, "the result of the call that close() interrupted")
+    begin_call(5)
+    check_equal(results.get(timeout=20), None, "the result of a call after close()")
