@@ -18,7 +18,8 @@ constexpr int orphan_poll_ms = 50;
 
 }  // namespace
 
-EventCommand::Outcome EventCommand::run(const process::Command& command, Duration timeout) {
+EventCommand::Outcome EventCommand::run(const process::Command& command, Duration timeout,
+                                        Duration shutdown_grace) {
     Result<process::Child> child = process::Child::start(command);
     if (!child)
         return {.started = false, .result = Error{"cannot be started: " + child.error().text}};
@@ -33,14 +34,18 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
         const int left_ms = api::poll_timeout_until(deadline);
         poll(fds.data(), fds.size(), end ? std::min(left_ms, orphan_poll_ms) : left_ms);
         const bool signalled = signals_.take() != 0;
+        const bool begins_grace =
+            signalled && !stop_requested_ && !terminating && shutdown_grace > Duration::zero();
         stop_requested_ = stop_requested_ || signalled;
+        if (begins_grace)
+            deadline = std::min(deadline, Clock::now() + shutdown_grace);
         if (!end)
             end = child->process_events();
         // During termination, every process in the group gets the same grace period.
         if (end && (!terminating || !child->has_orphans()))
             break;
         const bool is_late = Clock::now() >= deadline;
-        if (!signalled && !is_late)
+        if ((!signalled || begins_grace) && !is_late)
             continue;
         timed_out = timed_out || (is_late && !terminating);
         const bool kills = std::exchange(terminating, true);

@@ -29,6 +29,7 @@ struct WatchCommand final : Command {
     std::string name;
     std::uint64_t retries = 5;
     std::optional<Duration> timeout;
+    std::optional<Duration> shutdown_grace;
     std::string on_failure = "stop";
 
     void declare(FlagSet& flags) override {
@@ -55,6 +56,10 @@ struct WatchCommand final : Command {
                     "terminate the command after this long, as a failure (default: 60s)")
             .needs("CMD");
         flags
+            .option("--shutdown-grace", "DURATION", shutdown_grace,
+                    "let the command finish for this long when the watch is stopped (default: 0s)")
+            .needs("CMD");
+        flags
             .option("--on-failure", "stop|skip", on_failure,
                     "after the last retry, exit with code 1 or skip the event (default: stop)")
             .one_of({"stop", "skip"})
@@ -67,6 +72,11 @@ struct WatchCommand final : Command {
         if (timeout && (*timeout <= Duration::zero() || *timeout > hooks::max_timeout)) {
             return "--timeout: must be greater than 0 and at most 24h, got " +
                    format::duration_to_string(*timeout);
+        }
+        if (shutdown_grace &&
+            (*shutdown_grace < Duration::zero() || *shutdown_grace > hooks::max_timeout)) {
+            return "--shutdown-grace: must be from 0s to 24h, got " +
+                   format::duration_to_string(*shutdown_grace);
         }
         const bool is_default = name.empty();
         if (is_default)
@@ -426,6 +436,9 @@ Result<void> Watcher::deliver(Client& client, history::Change change) {
 // Runs the command once. Returns true if it succeeded or the event is skipped. Otherwise waits for
 // the retry delay, unless this was the last attempt.
 bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
+    command_->wait(-1, Clock::now());  // a signal may have arrived during the last request
+    if (command_->stop_requested())
+        return false;
     call.attempt = failures + 1;
     hooks::Invocation invocation = hooks::make_invocation(call, spec_, caller_);
     process::Command command;
@@ -435,7 +448,8 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
                                invocation.environment.end());
     command.input = std::move(invocation.input);
     command.capture_output = false;
-    const EventCommand::Outcome outcome = command_->run(command, spec_.timeout);
+    const EventCommand::Outcome outcome =
+        command_->run(command, spec_.timeout, options_.shutdown_grace.value_or(Duration::zero()));
     if (outcome.result)
         return true;
     if (command_->stop_requested())
@@ -493,8 +507,10 @@ void add_watch_command(CommandTable& table) {
          "Events are printed as by `muster history`. Queries are not in the journal and "
          "need a hook. The watch exits with code 1 if no agent is running when it starts. "
          "SIGTERM, SIGINT and SIGHUP stop CMD as a timeout does, and the watch exits with "
-         "code 0.\n\n"
-         "--name, --retries, --timeout (at most 24h) and --on-failure need CMD. Retries "
+         "code 0. With --shutdown-grace, a running CMD first gets that long to finish, unless a "
+         "second signal arrives.\n\n"
+         "--name, --retries, --timeout, --shutdown-grace and --on-failure need CMD. The two "
+         "durations may be at most 24h. Retries "
          "have a hook's delays and block all later events. The cursor is replaced "
          "atomically after each success, so a watch that stopped tries the failed event "
          "again at its next start. Give each watch its own cursor.\n\n"
