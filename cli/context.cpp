@@ -1,6 +1,13 @@
 #include "cli/context.h"
 
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "agent/frontends/api/protocol/socket_path.h"
 #include "agent/platform/format/escape.h"
+#include "agent/platform/os/service_paths.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -17,6 +24,12 @@ std::string one_line(std::string_view text) {
     if (line.ends_with(' '))
         line.pop_back();
     return line;
+}
+
+// Without its configuration file, `systemctl start musterd` succeeds but starts nothing.
+bool is_unconfigured_service(const Target& target) {
+    return target.rpc_addr.empty() && is_in(std::string(api::system_socket), target.sockets) &&
+           ::access(os::service_config_file, F_OK) != 0 && errno == ENOENT;
 }
 
 }  // namespace
@@ -44,6 +57,15 @@ void Context::warn(std::string_view text) const {
 
 ExitStatus Context::fail(std::string_view text) const {
     warn(text);
+    return ExitStatus::Error;
+}
+
+ExitStatus Context::fail(const Error& error) const {
+    warn(error.text);
+    if (error.code == ErrorCode::NoAgent && is_unconfigured_service(target_)) {
+        warn(std::string("musterd.service does not start without ") + os::service_config_file +
+             ": run `muster init` on a cluster's first host, or `muster enrol` on any other");
+    }
     return ExitStatus::Error;
 }
 

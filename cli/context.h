@@ -57,7 +57,7 @@ public:
     void warn(std::string_view text) const;
     // Like warn(), but returns Error.
     ExitStatus fail(std::string_view text) const;
-    ExitStatus fail(const Error& error) const { return fail(error.text); }
+    ExitStatus fail(const Error& error) const;
 
     // Connects, sends one request and returns its reply.
     template <class Request, class Reply>
