@@ -307,8 +307,8 @@ Result<RunExit> LeaseGuard::run() {
     if (!options_.once.empty()) {
         if (held_.term == 0) {
             return Error{
-                "--once needs voters to store the key, but none are configured (start musterd "
-                "with --voter and --expect on some hosts)"};
+                "--once needs voters to store the key, but none are configured (set `voter = true` "
+                "and `expect`, or --voter and --expect, on some hosts)"};
         }
         if (auto unusable =
                 check_program(options_.command, "not run (the --once key was not used): ")) {

@@ -17,9 +17,8 @@ namespace muster {
 namespace {
 
 constexpr char locks_need_voters_error[] =
-    "locks and jobs need voters, and this cluster has none: start musterd with `--voter --expect "
-    "3` "
-    "on three hosts, or with `--voter --expect 1` on a single one";
+    "locks and jobs need voters, and this cluster has none: set `voter = true` and `expect = 3` "
+    "(or --voter --expect 3) on three hosts, or `expect = 1` on a single one, and restart musterd";
 constexpr char locks_need_election_error[] =
     "locks and jobs need voters, but this agent does not use them: set election.mode to \"auto\" "
     "and restart musterd";
