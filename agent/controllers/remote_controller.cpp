@@ -98,7 +98,7 @@ void RemoteController::ask_next(const std::shared_ptr<Batch>& batch) {
     if (batch->line.size() > remote::max_request_size) {
         on_result({.error = "the request is over the limit of 64 KiB"});
     } else if (slot->member == driver_.node().name()) {
-        run(slot->member, batch->line, api::RemoteAccess::Change,
+        run(slot->member, batch->line, api::RemoteAccess::Change, api::Audience::Local,
             [on_result](Bytes line) { on_result({.body = std::move(line)}); });
     } else {
         driver_.submit<remote::Reply>(on_result, &RemoteDriver::call,
@@ -108,14 +108,15 @@ void RemoteController::ask_next(const std::shared_ptr<Batch>& batch) {
 
 void RemoteController::serve(const remote::Incoming& call) {
     loop_.post([this, call] {
-        run(call.from, call.body, allowed_, [this, ticket = call.ticket](Bytes result) {
-            driver_.input(loop_.now(), &RemoteDriver::finish, ticket, std::move(result));
-        });
+        run(call.from, call.body, allowed_, api::Audience::Member,
+            [this, ticket = call.ticket](Bytes result) {
+                driver_.input(loop_.now(), &RemoteDriver::finish, ticket, std::move(result));
+            });
     });
 }
 
 void RemoteController::run(const Bytes& from, const Bytes& line, api::RemoteAccess allowed,
-                           const std::function<void(Bytes)>& done) {
+                           api::Audience audience, const std::function<void(Bytes)>& done) {
     const Result<api::RemoteAccess> needed = access_needed_by(line);
     if (!needed)
         return done(refusal_line(needed.error().text));
@@ -134,7 +135,10 @@ void RemoteController::run(const Bytes& from, const Bytes& line, api::RemoteAcce
                                  " from other members (remote_access is " + to_string(allowed) +
                                  "): run the command on that host"));
     }
-    server_->run(line, {.may_change = is_change, .denial = "this is a read", .json = true}, done);
+    server_->run(
+        line,
+        {.may_change = is_change, .denial = "this is a read", .json = true, .audience = audience},
+        done);
 }
 
 }  // namespace muster

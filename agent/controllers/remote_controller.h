@@ -26,7 +26,7 @@ private:
 
     void ask_next(const std::shared_ptr<Batch>& batch);
     void run(const Bytes& from, const Bytes& line, api::RemoteAccess allowed,
-             const std::function<void(Bytes)>& done);
+             api::Audience audience, const std::function<void(Bytes)>& done);
 
     EventLoop& loop_;
     NodeDriver& driver_;

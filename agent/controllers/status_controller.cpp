@@ -212,7 +212,7 @@ std::vector<std::string> StatusController::warnings() const {
     return report.ranked_warnings();
 }
 
-std::vector<api::Finding> StatusController::findings() const {
+std::vector<api::Finding> StatusController::findings(api::Audience audience) const {
     diagnostics::Facts facts = shared_facts();
     add_network_facts(facts);
     facts.vote_write_age = agent_.leader.write_age();
@@ -223,7 +223,7 @@ std::vector<api::Finding> StatusController::findings() const {
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const auto step = agent_.health.window().clock_step(now()))
         facts.clock_step = step->by;
-    diagnostics::Report report;
+    diagnostics::Report report{.audience = audience};
     diagnose(facts, report);
     for (const StatusSource* feature : agent_.features)
         feature->add_findings(report);
@@ -263,8 +263,8 @@ diagnostics::MemberFacts StatusController::member_facts() const {
     return facts;
 }
 
-std::vector<std::string> StatusController::notes() const {
-    diagnostics::Report report;
+std::vector<std::string> StatusController::notes(api::Audience audience) const {
+    diagnostics::Report report{.audience = audience};
     diagnose(member_facts(), report);
     if (agent_.driver.leader().voters.size() == 2) {
         report.notes.emplace_back(

@@ -16,6 +16,7 @@
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/gossip_transport.h"
 #include "agent/runtime/health_monitor.h"
+#include "agent/runtime/route_monitor.h"
 #include "agent/runtime/shutdown.h"
 #include "agent/storage/store/loss_log.h"
 #include "agent/storage/store/snapshotter.h"
@@ -34,6 +35,7 @@ public:
         const journal::Journal& journal;
         const hooks::Dispatcher& hooks;
         const HealthMonitor& health;
+        RouteMonitor& routes;
         const Shutdown& shutdown;
         const LeaderController& leader;
         const std::optional<api::Server>& server;
@@ -59,8 +61,8 @@ public:
     }
     api::Stats stats() const override;
     std::vector<std::string> warnings() const override;
-    std::vector<api::Finding> findings() const override;
-    std::vector<std::string> notes() const override;
+    std::vector<api::Finding> findings(api::Audience audience) const override;
+    std::vector<std::string> notes(api::Audience audience) const override;
     std::vector<api::AbsentHost> absent_hosts() const override;
     bool is_searching() const override { return !has_view(agent_.driver.node().start_phase()); }
     void replay_log(events::Subscriber& subscriber) const override;

@@ -318,8 +318,10 @@ const std::vector<Option>& hook_options() {
         {"hook",
          "share_error_output",
          {Switch},
-         "If the hook fails on a query, send the end of its output to the member that asked. Any "
-         "member can ask, so the output must not contain secrets. Default: `false`."},
+         "If the hook fails, show the end of its output to other members, in the outcome of a "
+         "query "
+         "and in `muster doctor`. Any member can ask, so the output must not contain secrets. "
+         "Default: `false`."},
     };
     return options;
 }

@@ -9,11 +9,15 @@
 namespace muster::diagnostics {
 namespace {
 
-// The dispatcher has already hidden the hook's secrets in its output.
-std::string last_error_text(const hooks::HookStatus& hook) {
-    return hook.last_why.empty()
-               ? ""
-               : "; last error: " + hooks::describe_failure(hook.last_why, hook.last_output);
+// The dispatcher has hidden the values of the hook's `environment`, but knows no other secret.
+std::string last_error_text(const hooks::HookStatus& hook, const hooks::Spec& spec,
+                            api::Audience audience) {
+    if (hook.last_why.empty())
+        return "";
+    const bool shows_output = audience == api::Audience::Local ||
+                              (audience == api::Audience::Member && spec.share_error_output);
+    return "; last error: " +
+           hooks::describe_failure(hook.last_why, shows_output ? hook.last_output : Bytes());
 }
 
 api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
@@ -140,7 +144,7 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
             if (hook.is_failing && hook.waiting > 0) {
                 out.notes.push_back("hook " + hook.name +
                                     " is failing (see `muster hooks status`)" +
-                                    last_error_text(hook));
+                                    last_error_text(hook, spec, out.audience));
             }
             continue;
         }
@@ -149,7 +153,7 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
                      rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running" +
                      (hook.waiting_reason.empty() ? ""
                                                   : "; " + format::printable(hook.waiting_reason)) +
-                     last_error_text(hook),
+                     last_error_text(hook, spec, out.audience),
                  "see muster hooks status; repair a command that hangs or fails, or raise its "
                  "`concurrency`"});
     }

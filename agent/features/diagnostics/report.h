@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "agent/frontends/api/protocol/audience.h"
 #include "agent/frontends/api/protocol/status.h"
 #include "agent/platform/format/duration.h"
 
@@ -23,9 +24,10 @@ struct Report {
         return all;
     }
 
-    std::vector<api::Finding> findings;
+    api::Audience audience = api::Audience::Local;
+    std::vector<api::Finding> findings = {};
     std::vector<std::string> notes = {};  // worth knowing, but no reason for doctor's exit code 4
-    std::multimap<Rank, std::string> warnings;  // equal ranks keep their order
+    std::multimap<Rank, std::string> warnings = {};  // equal ranks keep their order
 };
 
 inline std::string rounded(Duration time) {

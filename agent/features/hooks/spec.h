@@ -42,7 +42,7 @@ struct Spec {
     Json json = Json::None;
     std::map<std::string, std::string> environment;
     std::string directory;
-    bool share_error_output = false;  // a failed run for a query sends the end of its output
+    bool share_error_output = false;  // other members may read the end of a failed run's output
     // Set for a Serf event handler. Calls run one at a time, and member events are coalesced as in
     // Serf.
     bool serf = false;

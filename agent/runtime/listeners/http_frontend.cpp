@@ -22,7 +22,9 @@ constexpr std::size_t min_http_clients = 16;
 constexpr std::size_t min_inlet_queue = 256;
 
 api::Access read_only_access(bool may_ask_members = false) {
-    return {.denial = "HTTP access is read-only", .may_ask_members = may_ask_members};
+    return {.denial = "HTTP access is read-only",
+            .may_ask_members = may_ask_members,
+            .audience = api::Audience::Public};
 }
 
 }  // namespace

@@ -236,7 +236,7 @@ history::LiveStatus FakeBackend::live(const Bytes& member) const {
     return known != live_statuses.end() ? known->second : history::LiveStatus{};
 }
 
-std::vector<Finding> FakeBackend::findings() const {
+std::vector<Finding> FakeBackend::findings(Audience /*audience*/) const {
     return doctor_findings;
 }
 

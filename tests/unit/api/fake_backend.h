@@ -222,7 +222,7 @@ public:
         records_leader = true;
         return unfenced_leader;
     }
-    std::vector<Finding> findings() const override;
+    std::vector<Finding> findings(Audience audience) const override;
     const ring::Rings& rings() const override;
     // Runs the job at once, or adds it to `pending`.
     void submit(RingJob job) override;

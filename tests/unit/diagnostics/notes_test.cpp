@@ -49,3 +49,25 @@ TEST_CASE("doctor: a failing hook is a note until it falls behind, and both give
         CHECK(out.notes.empty());
     }
 }
+
+TEST_CASE("doctor: a hook's output leaves its host only if it is shared, and never over HTTP") {
+    const auto [audience, is_shared, shows_output] = GENERATE(table<api::Audience, bool, bool>({
+        {api::Audience::Local, false, true},
+        {api::Audience::Member, false, false},
+        {api::Audience::Member, true, true},
+        {api::Audience::Public, true, false},
+    }));
+    diagnostics::HookFacts facts;
+    facts.hook_specs.emplace_back().share_error_output = is_shared;
+    hooks::HookStatus& hook = facts.hooks.emplace_back();
+    hook.waiting = 1;
+    hook.is_failing = true;
+    hook.last_why = "exit code 3";
+    hook.last_output = "secret";
+    hook.oldest = std::chrono::hours(GENERATE(0, 1));
+    diagnostics::Report out{.audience = audience};
+    diagnostics::diagnose(facts, out);
+    const std::string text = out.notes.empty() ? out.findings.at(0).evidence : out.notes[0];
+    CHECK_THAT(text, Contains("exit code 3"));
+    CHECK(Contains("secret").match(text) == shows_output);
+}

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/features/events/subscriber.h"
+#include "agent/frontends/api/protocol/audience.h"
 #include "agent/frontends/api/protocol/status.h"
 #include "swim/base/time.h"
 
@@ -30,8 +31,8 @@ public:
     // Returns the warnings of `muster info`, one sentence each.
     virtual std::vector<std::string> warnings() const = 0;
     // Returns the findings of `muster doctor`.
-    virtual std::vector<Finding> findings() const = 0;
-    virtual std::vector<std::string> notes() const { return {}; }
+    virtual std::vector<Finding> findings(Audience audience) const = 0;
+    virtual std::vector<std::string> notes(Audience) const { return {}; }
     virtual std::vector<AbsentHost> absent_hosts() const { return {}; }
     virtual bool is_searching() const { return false; }  // see DoctorReply::searching
     // Passes the log records that are still buffered to the subscriber, oldest first.

@@ -41,7 +41,8 @@ void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
 void report_findings(Backend& backend, NoBody, const Call<DoctorReply>& call) {
     backend.config.check_files(call.then([&status = backend.status, call](const auto& file_notes) {
         call.caller().yield();  // this walks all members several times
-        DoctorReply reply{status.findings(), status.notes(), status.absent_hosts(),
+        const Audience audience = call.caller().access().audience;
+        DoctorReply reply{status.findings(audience), status.notes(audience), status.absent_hosts(),
                           status.is_searching()};
         if (!reply.absent.empty())
             reply.notes.insert(reply.notes.begin(), absent_hosts_note(reply.absent));

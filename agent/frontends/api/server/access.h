@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/frontends/api/protocol/audience.h"
 #include "swim/base/token.h"
 
 namespace muster::api {
@@ -23,6 +24,7 @@ struct Access {
     bool may_register = false;      // may change registered instances even without `may_change`
     bool may_ask_members = true;    // may read what only another member knows
     pid_t pid = 0;                  // of the client; 0 if unknown
+    Audience audience = Audience::Local;
 };
 
 // Returns the access of a client on the Unix socket. Root, the daemon's own user and `writers` may
