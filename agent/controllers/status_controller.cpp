@@ -235,11 +235,14 @@ std::vector<api::AbsentHost> StatusController::absent_hosts() const {
     if (!absences)
         return {};
     std::vector<api::AbsentHost> absent;
-    for (const HostDriver::Absence& host : *absences)
-        if (host.status == cluster::Status::None)
-            absent.push_back({host.name});
-        else
+    for (const HostDriver::Absence& host : *absences) {
+        if (host.status == cluster::Status::None) {
+            absent.push_back(
+                {.name = host.name, .was_alive = host.was_alive, .was_gone = host.was_gone});
+        } else {
             absent.push_back({host.name, to_string(host.status), wall_time(host.since)});
+        }
+    }
     return absent;
 }
 

@@ -180,6 +180,20 @@ std::string cluster_findings_text(const ClusterFindings& all) {
            format::join(summary, ", and ") + "\n";
 }
 
+// Returns true if no member saw the host go, and most had it alive when they stopped themselves, as
+// in a power cut. The others may have joined since, or may have forgotten the host's leave.
+bool has_missed_cluster_start(const Bytes& name, const std::vector<api::AbsentHost>& reports) {
+    int lead = 0;
+    for (const api::AbsentHost& report : reports) {
+        if (report.name != name)
+            continue;
+        if (report.was_gone)
+            return false;
+        lead += report.was_alive ? 1 : -1;
+    }
+    return lead > 0;
+}
+
 // Merges the members' reports. A member may have been down when a host returned or was forced out,
 // so the latest departure counts. A failed host that is no longer a member was not asked, and is
 // added as one that did not answer.
@@ -194,7 +208,9 @@ void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindin
         if (host.since_ns > known.since_ns)
             known = host;
     }
-    for (const auto& [name, host] : latest) {
+    for (auto& [name, host] : latest) {
+        if (host.status.empty() && has_missed_cluster_start(name, reports))
+            host.status = "failed";
         const auto position = std::lower_bound(
             all.members.begin(), all.members.end(), name,
             [](const MemberFindings& each, const Bytes& wanted) { return each.member < wanted; });

@@ -129,22 +129,22 @@ std::optional<std::vector<HostDriver::Absence>> HostDriver::absences() const {
     std::map<BytesView, TimePoint> failures;
     core_.cluster.reconnect_list().for_each(
         [&](const Bytes& name, const Endpoint& /*address*/, TimePoint failed) {
-            // A member that was alive when this node stopped is restored as having failed at the
-            // start, but it may as well have left.
-            if (failed != restored_at_)
-                failures.emplace(name, failed);
+            failures.emplace(name, failed);
         });
     std::vector<Absence> absent;
     for (const auto& [name, counter] : list()->contents.counters) {
         if (name == core_.name || !list()->contents.is_listed(name) || is_live(name))
             continue;
         const cluster::Member* member = core_.cluster.members().find(name);
+        const auto failure = failures.find(name);
         if (member != nullptr && member->status == cluster::Status::Left)
             absent.push_back({name, cluster::Status::Left, member->since});
-        else if (const auto failure = failures.find(name); failure != failures.end())
-            absent.push_back({name, cluster::Status::Failed, failure->second});
+        else if (failure == failures.end())
+            absent.push_back({.name = name, .was_gone = addresses_.contains(name)});
+        else if (failure->second == restored_at_)  // it may as well have left since then
+            absent.push_back({.name = name, .was_alive = true});
         else
-            absent.push_back({name});
+            absent.push_back({name, cluster::Status::Failed, failure->second});
     }
     return absent;
 }

@@ -30,6 +30,9 @@ public:
         Bytes name;
         cluster::Status status = cluster::Status::None;  // Failed, Left, or None if it is not known
         TimePoint since = never;                         // `never` with Status::None
+        // With Status::None, one of these may be set:
+        bool was_alive = false;  // when this node last stopped
+        bool was_gone = false;   // this node saw it go, and has since forgotten how
     };
 
     HostDriver(const Core& core, const NodeConfig& config, Random random);

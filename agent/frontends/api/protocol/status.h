@@ -48,9 +48,16 @@ struct AbsentHost {
     Bytes name = {};
     Bytes status = {};  // "failed" or "left"; empty if the agent does not know
     std::optional<std::int64_t> since_ns = {};  // set together with `status`
+    // Without a status, one of these may be set:
+    bool was_alive = false;  // when the agent last stopped
+    bool was_gone = false;   // the agent saw it go, and has since forgotten how
 
     Fields fields() {
-        return {{"Name", name}, {"Status", status}, {"Since", since_ns, Field::OmitIfEmpty}};
+        return {{"Name", "name", name},
+                {"Status", "status", status, Field::JsonNullIfEmpty},
+                {"Since", "since", since_ns, Field::OmitIfEmpty | Field::Timestamp},
+                {"WasAlive", was_alive, Field::OmitIfEmpty},
+                {"WasGone", was_gone, Field::OmitIfEmpty}};
     }
 };
 
