@@ -67,21 +67,13 @@ std::string remedy_label(const std::string& host) {
     return host.empty() ? "  remedy: " : "  remedy, on " + host + ": ";
 }
 
-api::Finding searching_finding() {
-    return {"this agent has not found its cluster yet",
-            "it has reached no member since it started, so it cannot tell which hosts are down",
-            "check again in a minute; if this lasts, check the network and `join`"};
-}
-
 std::string doctor_text(const api::DoctorReply& reply, const Bytes& member) {
     std::string text;
     for (const api::Finding& each : reply.findings) {
         text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) + "\n" +
                 remedy_label(printable(member)) + printable(each.remedy) + "\n";
     }
-    if (reply.searching)
-        text += "note: " + searching_finding().finding + ": " + searching_finding().evidence + "\n";
-    if (text.empty())
+    if (text.empty() && !reply.searching)
         text = reply.notes.empty() ? "no problems found\n" : "no problems found with this agent\n";
     for (const std::string& note : reply.notes)
         text += "note: " + printable(note) + "\n";
@@ -93,23 +85,26 @@ struct MemberFindings {
     bool answered = false;
     Bytes error = {};
     std::vector<api::Finding> findings = {};
-    std::vector<std::string> notes = {};  // only in the text, like those of one agent
+    std::vector<std::string> notes = {};
 
     api::Fields fields() {
         return {{"Member", "member", member},
                 {"Answered", "answered", answered},
                 {"Error", "error", error, api::Field::JsonNullIfEmpty},
-                {"Findings", "findings", findings}};
+                {"Findings", "findings", findings},
+                {"Notes", "notes", notes, api::Field::JsonOmitIfEmpty}};
     }
 };
 
 struct ClusterFindings {
     std::vector<api::Finding> findings = {};  // that belong to no single member
     std::vector<MemberFindings> members = {};
-    std::vector<api::AbsentHost> absent = {};  // only in the text
+    std::vector<api::AbsentHost> absent = {};
 
     api::Fields fields() {
-        return {{"Findings", "findings", findings}, {"Members", "members", members}};
+        return {{"Findings", "findings", findings},
+                {"Members", "members", members},
+                {"Absent", "absent", absent, api::Field::JsonOmitIfEmpty}};
     }
     bool is_healthy() const {
         return findings.empty() &&
@@ -127,11 +122,9 @@ std::string to_json(const ClusterFindings& all) {
 // Prints each note once, with the members that have it.
 std::string cluster_notes_text(const ClusterFindings& all) {
     std::map<std::string, std::vector<Bytes>> members;
-    for (const MemberFindings& each : all.members) {
+    for (const MemberFindings& each : all.members)
         for (const std::string& note : each.notes)
-            if (!note.starts_with(api::absent_hosts_prefix))
-                members[note].push_back(each.member);
-    }
+            members[note].push_back(each.member);
     std::string text;
     if (!all.absent.empty())
         text = "note: " + printable(api::absent_hosts_note(all.absent)) + "\n";
@@ -240,9 +233,13 @@ Result<ClusterFindings> collect_findings(const Context& context) {
                   : MemberFindings{each.member, false, reply.error().text});
         if (!reply)
             continue;
+        // One merged list replaces each member's note about absent hosts.
         absent.insert(absent.end(), reply->absent.begin(), reply->absent.end());
+        std::erase_if(all.members.back().notes, [](const std::string& note) {
+            return note.starts_with(api::absent_hosts_prefix);
+        });
         if (reply->searching)
-            all.members.back().findings.push_back(searching_finding());
+            all.members.back().findings.push_back(api::searching_finding());
     }
     add_absent_hosts(absent, all);
     add_ring_findings(context, all.findings);
@@ -281,6 +278,8 @@ struct RunDoctor final : Command {
                                 &ClusterFindings::is_healthy);
         }
         Result<api::DoctorReply> reply = member.request(context, commands::doctor);
+        if (reply)
+            reply->notes = api::shown_notes(*reply);
         if (reply && member.name.empty()) {
             add_identity_finding(context, reply->findings);
             add_ring_findings(context, reply->findings);
@@ -311,8 +310,11 @@ void add_doctor_command(CommandTable& table) {
          "It also reports a missing leader or voter, frequent leader changes, two voter sets, "
          "rings that differ or have too few owners, locks that were lost or refused or are near "
          "their limits, and, on a voter, a kept hold whose member is down.\n\n"
-         R"(JSON: {"findings":[{"finding":"...", "evidence":"...", "remedy":"..."}]}. --all adds )"
-         R"("members":[{"member":"n2", "answered":true, "error":null, "findings":[...]}].)"});
+         R"(JSON: {"findings":[{"finding":"...", "evidence":"...", "remedy":"..."}], )"
+         R"("notes":["..."]}. --all has the notes in )"
+         R"("members":[{"member":"n2", "answered":true, "error":null, "findings":[...], )"
+         R"("notes":[...]}], and adds "absent":[{"name":"n3", "status":"failed", "since":"..."}]. )"
+         "The keys notes and absent are omitted if they would be empty."});
 }
 
 }  // namespace muster::cli

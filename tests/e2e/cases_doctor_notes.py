@@ -120,6 +120,7 @@ def a_restarted_agent_does_not_guess_how_a_host_went(run: Run) -> None:
     text = first.start().cli("doctor").stdout
     check("has not found its cluster yet" in text, text)
     check(not any(claim in text for claim in ("absent", "failed members", "no problems")), text)
+    check("has not found its cluster yet" in first.cli("doctor", "--json").stdout, "the note in the JSON")
     check("absent_count" not in first.json("info")["hosts"], "a count without a view")
     wait_for_reap(second, first)
     check("has not found its cluster yet" in succeeds(first, "doctor", "--all", code=4).stdout, "the finding")
@@ -177,6 +178,85 @@ def a_failing_hook_is_noted_without_its_secret_until_it_succeeds(run: Run) -> No
     wait_until(lambda: second.json("hooks", "status")["done"] == 1, 60, "the retry")
     wait_for_clean_report([first, second])
     check("is failing" not in second.log(), "the note repeats the failure in the log")
+
+
+@case(budget=120, needs="muster")
+def the_output_of_a_failing_hook_leaves_its_host_only_if_the_hook_shares_it(run: Run) -> None:
+    config = (hook("private", "user", shell="echo made-up-secret; exit 7")
+              + hook("shared", "user", shell="echo made-up-reason; exit 8", share_error_output=True))
+    cluster = run.cluster()
+    first = cluster.add("muster").start()
+    second = cluster.add("muster", data=True, config=config)
+    second.extra.append(f"--http-addr={second.ip}")
+    wait_for_members([first, second.start(first)])
+    succeeds(second, "event", "deploy")
+    for output in "made-up-secret", "made-up-reason":
+        wait_for_note(second, output)
+
+    def details_in(text: str) -> list[str]:
+        return [each for each in ("exit code 7", "exit code 8", "made-up-reason", "made-up-secret") if each in text]
+
+    for flags in ("--all",), ("--all", "--json"), (f"--member={second.name}",), (f"--member={second.name}", "--json"):
+        check_equal(details_in(succeeds(first, "doctor", *flags).stdout),
+                    ["exit code 7", "exit code 8", "made-up-reason"], f"what another host sees with {flags}")
+    check_equal(details_in(answer(second, "/v1/doctor").body.decode()), ["exit code 7", "exit code 8"],
+                "what http_addr shows")
+    check_equal(len(details_in(succeeds(second, "doctor", "--json").stdout)), 4, "what the hook's own host sees")
+
+
+@case(budget=120, needs="muster")
+def the_json_of_doctor_has_the_notes_and_the_absent_hosts(run: Run) -> None:
+    first, second = agents = new_agents(run.cluster(), 2, rpc=False)
+    first.extra.append(f"--http-addr={first.ip}")
+    admin = form_enrolled(agents)
+    wait_for_clean_report(agents)
+    check_equal(first.json("doctor"), {"findings": []}, "the report without notes")
+    check_equal(list(first.json("doctor", "--all")), ["findings", "members"], "the keys without absent hosts")
+
+    succeeds(second, "drain", "on")
+    admin.invite(first, "unused")
+    for agent in agents:
+        wait_for_note(agent, f"drained hosts: {second.name}")
+        wait_for_note(agent, "absent invited hosts: unused")
+    notes = [line.removeprefix("note: ") for line in succeeds(first, "doctor").stdout.splitlines()[1:]]
+    check_equal(first.json("doctor"), {"findings": [], "notes": notes}, "the JSON of one agent")
+    check_equal(json.loads(answer(first, "/v1/doctor").body), {"findings": [], "notes": notes}, "/v1/doctor")
+    report = first.json("doctor", "--all")
+    check_equal([(host["name"], host["status"]) for host in report["absent"]], [("unused", None)], "the absent hosts")
+    check_equal([member["notes"] for member in report["members"]], [[n for n in notes if "drained" in n]] * 2,
+                "the members' notes")
+
+
+@case(budget=120, needs="muster")
+def a_host_that_never_returns_from_a_power_cut_stays_a_problem(run: Run) -> None:
+    *agents, new = new_agents(run.cluster(), 4, rpc=False, config=QUICK_REAP)
+    first, second, lost = agents
+    admin = form_enrolled(agents)
+    for agent in agents:
+        restart(agent)  # saves the member list
+        wait_for_members(agents)
+    for agent in agents:
+        agent.send_signal(signal.SIGSTOP)
+    for agent in agents:
+        agent.kill()
+    wait_for_members([first.start(), second.start()])
+
+    def check_problem() -> None:
+        for agent in first, second:
+            done = doctor_with(agent, f"no answer from {lost.name}\n", "--all")
+            check_equal(done.returncode, 4, "the exit code of doctor --all")
+
+    check_problem()
+    wait_for_reap(lost, first, second)
+    check_problem()
+    wait_for_members([first, second, admin.enrol(first, new).start()])
+    check_problem()
+    for agent in first, second:
+        restart(agent)
+        wait_for_members([first, second, new])
+        check_problem()
+    admin.run(first, "evict", lost.name)
+    wait_for_clean_report([first, second, new])
 
 
 @case(budget=240, needs="muster")

@@ -109,4 +109,13 @@ std::string absent_hosts_note(std::vector<AbsentHost> hosts) {
            "; start musterd there, or run muster evict NAME if a host is gone permanently";
 }
 
+std::vector<std::string> shown_notes(const DoctorReply& reply) {
+    std::vector<std::string> notes = reply.notes;
+    if (reply.searching) {
+        const Finding searching = searching_finding();
+        notes.insert(notes.begin(), searching.finding + ": " + searching.evidence);
+    }
+    return notes;
+}
+
 }  // namespace muster::api

@@ -43,6 +43,13 @@ inline Finding unused_identity_finding() {
             "restart it: systemctl restart musterd"};
 }
 
+// A note for one agent, and a finding in `muster doctor --all`. See DoctorReply::searching.
+inline Finding searching_finding() {
+    return {"this agent has not found its cluster yet",
+            "it has reached no member since it started, so it cannot tell which hosts are down",
+            "check again in a minute; if this lasts, check the network and `join`"};
+}
+
 // An invited host that is not a live member.
 struct AbsentHost {
     Bytes name = {};
@@ -74,11 +81,14 @@ struct DoctorReply {
 
     Fields fields() {
         return {{"Findings", "findings", findings},
-                {"Notes", notes, Field::OmitIfEmpty},
+                {"Notes", "notes", notes, Field::OmitIfEmpty | Field::JsonOmitIfEmpty},
                 {"Absent", absent, Field::OmitIfEmpty},
                 {"Searching", searching, Field::OmitIfEmpty}};
     }
 };
+
+// Returns the notes that users see: `notes`, after one about `searching`.
+std::vector<std::string> shown_notes(const DoctorReply& reply);
 
 // The effective value of one option and its origin, as text for the operator.
 struct ConfigEntry {
@@ -106,7 +116,7 @@ struct ConfigReply {
 struct ReloadReply {
     std::vector<std::string> changed = {};        // now in effect
     std::vector<std::string> needs_restart = {};  // in effect only after a restart
-    std::vector<std::string> warnings = {};       // about files that were skipped
+    std::vector<std::string> warnings = {};       // about skipped files and doubtful filters
 
     Fields fields() {
         return {{"Changed", "changed", changed},

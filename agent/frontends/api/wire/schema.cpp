@@ -15,8 +15,10 @@ bool has_option(const FieldWriter& writer, Field::Option option) {
 }
 
 bool is_left_out(const FieldWriter& writer, const Field& field) {
-    if (writer.json)
-        return field.json_key.empty();
+    if (writer.json) {
+        return field.json_key.empty() ||
+               ((field.options & Field::JsonOmitIfEmpty) != 0 && field.is_empty(field.value));
+    }
     return field.rpc_key.empty() ||
            ((field.options & Field::ExtendedOnly) != 0 && !writer.encoder.extended()) ||
            ((field.options & Field::OmitIfEmpty) != 0 && field.is_empty(field.value));

@@ -52,6 +52,7 @@ struct Field {
         Timestamp = 1U << 6U,        // nanoseconds since 1970, which JSON shows in RFC 3339
         WholeMillis = 1U << 7U,      // JSON shows a Duration in ms; this drops the fraction
         Decimal = 1U << 8U,          // a std::uint64_t as text, which JSON parsers cannot round
+        JsonOmitIfEmpty = 1U << 9U,  // like OmitIfEmpty, in JSON
     };
 
     template <class T>

@@ -145,7 +145,7 @@ paths:
         default: {$ref: "#/components/responses/Refused"}
   /v1/doctor:
     get:
-      summary: List the findings of `muster doctor`, without their evidence
+      summary: List the findings and notes of `muster doctor`, without evidence or the output of hooks
       responses:
         "200": {description: Findings, content: {application/json: {schema: {$ref: "#/components/schemas/Findings"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -325,6 +325,7 @@ components:
             type: object
             required: [finding, remedy]
             properties: {finding: {type: string}, remedy: {type: string}}
+        notes: {type: array, items: {type: string}, description: "Absent if there are none"}
       additionalProperties: false
     Locks:
       type: object

@@ -11,7 +11,7 @@ constexpr Duration doctor_ttl = std::chrono::seconds(1);
 constexpr Duration startup_timeout = std::chrono::minutes(1);
 
 // Omits the evidence. It quotes the output of checks, which may hold a password, and these routes
-// have no authentication.
+// have no authentication. The agent has left the hooks' output out of the notes.
 std::string public_findings_json(const api::DoctorReply& reply) {
     return api::json_object([&](format::JsonEncoder& json) {
         json.key("findings");
@@ -23,6 +23,8 @@ std::string public_findings_json(const api::DoctorReply& reply) {
             json.end_map();
         }
         json.end_list();
+        if (const std::vector<std::string> notes = api::shown_notes(reply); !notes.empty())
+            api::json_field(json, "notes", notes);
     });
 }
 
