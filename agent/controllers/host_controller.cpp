@@ -116,8 +116,11 @@ void HostController::add_stats(api::Stats& stats) const {
         {"without_key", diagnostics::host_names(diagnostics::hosts_without_key(reply))}};
     if (const auto absences = hosts_of(driver_).absences()) {
         std::vector<Bytes> names;
-        for (const HostDriver::Absence& host : *absences)
+        for (const HostDriver::Absence& host : *absences) {
             names.push_back(host.name);
+            stats["absent_hosts"][host.name] =
+                host.status == cluster::Status::None ? "unknown" : to_string(host.status);
+        }
         stats["hosts"]["absent_count"] = std::to_string(names.size());
         stats["hosts"]["absent"] = diagnostics::host_names(names);
     }

@@ -25,14 +25,18 @@ groups:
           action: "Run `muster members --status failed` and `muster explain NAME`, which also says how to remove a host that is gone."
 
       - alert: MusterHostsAbsent
-        expr: max by (job) (muster_hosts_absent) > 0
+        # There is one alert for each host, so a silence can name its `member`. Agents before 0.5.4
+        # export only the count.
+        expr: >-
+          max by (job, member) (muster_host_absent)
+          or on (job) max by (job) (muster_hosts_absent) > 0
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} invited hosts of {{ $labels.job }} are absent"
-          description: "Invited hosts have been absent for longer than a reboot takes."
-          action: "`muster doctor --all` names them. Start their agents, or run `muster evict NAME`."
+          summary: '{{ or $labels.member "An invited host" }} of {{ $labels.job }} is absent'
+          description: "An invited host has been absent for longer than a reboot takes."
+          action: "`muster doctor --all` shows how it went. Start its agent, run `muster evict NAME`, or silence the alert by its label `member`."
 
       - alert: MusterMembersMissing
         # Members that left gracefully do not count as missing. The peak is forgotten after an hour,

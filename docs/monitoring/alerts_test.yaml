@@ -68,6 +68,31 @@ tests:
         eval_time: 48m
         exp_samples: []
 
+  - name: MusterHostsAbsent fires for each host, and times each from its own departure
+    interval: 1m
+    input_series:
+      - series: 'muster_hosts_absent{job="muster", instance="a"}'
+        values: '1x39 2x40'
+      - series: 'muster_host_absent{job="muster", instance="a", member="away"}'
+        values: '1x80'
+      - series: 'muster_host_absent{job="muster", instance="b", member="away"}'
+        values: '1x80'
+      - series: 'muster_host_absent{job="muster", instance="a", member="next"}'
+        values: '_x40 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 60m
+        exp_samples:
+          - labels: 'ALERTS{alertname="MusterHostsAbsent", alertstate="firing", job="muster", member="away", severity="warning"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 72m
+        exp_samples:
+          - labels: 'ALERTS{alertname="MusterHostsAbsent", alertstate="firing", job="muster", member="away", severity="warning"}'
+            value: 1
+          - labels: 'ALERTS{alertname="MusterHostsAbsent", alertstate="firing", job="muster", member="next", severity="warning"}'
+            value: 1
+
   - name: MusterMembersMissing needs more than half missing and ignores leaves
     interval: 1m
     input_series:

@@ -87,6 +87,7 @@ def a_host_that_left_or_never_joined_is_a_note_and_is_counted(run: Run) -> None:
     def check_count(count: int) -> None:
         wait_until(lambda: f"\nmuster_hosts_absent {count}\n".encode() in answer(first, "/metrics").body, 10,
                    f"a gauge of {count}")
+        check_equal(answer(first, "/metrics").body.count(b"\nmuster_host_absent{"), count, "the series by host")
         check_equal(f"{count} absent" in succeeds(first, "top", "--once").stdout, count > 0, "the count in top")
         check_equal(warning_at_terminal(first).count("\n"), min(count, 1), "the warnings at a terminal")
         check_equal(succeeds(first, "members").stderr, "", "the warnings in a pipe")
@@ -100,6 +101,7 @@ def a_host_that_left_or_never_joined_is_a_note_and_is_counted(run: Run) -> None:
     for flags in (), ("--all",):
         wait_for_note(first, f"absent invited hosts: {second.name}, unused;", *flags)
     check_count(2)
+    check(b'\nmuster_host_absent{member="unused"} 1\n' in answer(first, "/metrics").body, "the host's series")
     check(f"2 invited hosts are absent: {second.name}, unused" in warning_at_terminal(first), "the names")
     second.start()
     wait_for_members(agents)

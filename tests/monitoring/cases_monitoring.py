@@ -75,7 +75,8 @@ def the_tables_of_the_manual_are_those_of_the_agent_and_of_the_rules(run):
     wait_until(lambda: "muster_convergence_lag_seconds " in metrics_of(agents[0]), 20, "a beacon")
     invited = run.cluster().add("muster", data=True)
     invited.extra.append(f"--http-addr={invited.ip}:{HTTP_PORT}")
-    form_enrolled([invited])
+    form_enrolled([invited]).invite(invited, "absent")
+    wait_until(lambda: "muster_host_absent{" in metrics_of(invited), 20, "the metric of an absent host")
     succeeds(invited.cli("kv", "put", "key", "value"), "kv put")
     wait_until(lambda: "muster_kv_keys 1" in metrics_of(invited), 20, "the metrics of the settings")
     metrics = [family.row() for family in (families(metrics_of(invited)) | families(metrics_of(agents[0]))).values()]

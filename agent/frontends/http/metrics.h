@@ -1,7 +1,7 @@
 // Renders the Prometheus metrics of an agent and its cluster. Performs no I/O.
 //
 // Label cardinality is bounded. Label values are statuses, reasons, kinds and the names of
-// hooks, rings and services, never member names.
+// hooks, rings and services. The only member names are those of absent hosts, at most 256.
 #pragma once
 
 #include <array>

@@ -21,6 +21,13 @@ constexpr std::array host_scalar_metrics{
 
 void add_host_metrics(const MetricsInput& input, MetricsText& out) {
     add_table(host_scalar_metrics, input, out);
+    const auto absent = input.stats.sections.find("absent_hosts");
+    if (absent == input.stats.sections.end())
+        return;
+    out.family("muster_host_absent", Type::Gauge,
+               "1 for each host that muster_hosts_absent counts.");
+    for (const auto& [name, status] : absent->second)
+        out.sample(1, {{"member", name}});
 }
 
 }  // namespace muster::http
