@@ -1,0 +1,81 @@
+"""The pager and mail hooks of hooks.md report each crash once, and no healthy host."""
+import re
+import time
+
+from harness.waiting import check_equal, wait_until
+from recipes import block, scene
+
+ALL_ALIVE = "muster wait --members 3 --timeout 1s"
+QUEUES_EMPTY = "muster hooks status --json | jq -se 'all(.waiting == 0 and .running == 0)'"
+
+
+def install_alerts(hosts, has_local_relay=True):
+    """Without a local relay, the receivers can be reached only while the host has a network."""
+    needs_network = "" if has_local_relay else "ip route get 10.0.0.254 > /dev/null || exit"
+    hosts.must("n1", "touch /mnt/mail /mnt/pages")
+    for name in hosts.names:
+        hosts.begin(name, "python3 /mnt/mail_server.py /mnt/mail")
+        hosts.write(name, "/usr/local/bin/page", f'#!/bin/sh\n{needs_network}\necho "$3" >> /mnt/pages\n')
+        hosts.write(name, "/usr/local/bin/curl", f'#!/bin/sh\n{needs_network}\nexec /usr/bin/curl "$@"\n')
+        hosts.write(name, "/etc/muster/conf.d/page.toml", block("hooks.md", "Configuration"))
+        hosts.write(name, "/etc/muster/conf.d/mail.toml", block("hooks.md", "Send one mail for the cluster"))
+        hosts.write(name, "/etc/muster/conf.d/role.toml", '[tag]\nrole = "web"\n')
+        hosts.must(name, "chmod +x /usr/local/bin/{page,curl}; muster reload")
+        hosts.until(name, "ss -ltn | grep 127.0.0.1:25")
+    for name in hosts.names:
+        hosts.until(name, "test $(muster members | grep -c role=web) = 3")
+
+
+def check_alerts(hosts, survivors, failed):
+    """Waits until the survivors have handled all events. Each failed host must have one page and one mail."""
+    def reported():
+        return sorted(re.findall(r"(?m)^(n\d) at ", hosts.must("n1", "cat /mnt/pages /mnt/mail")))
+
+    wait_until(lambda: len(reported()) >= 2 * len(failed), 90, lambda: f"alerts about {failed}: {reported()}")
+    for name in survivors:
+        hosts.until(name, QUEUES_EMPTY, 90)
+    check_equal(reported(), sorted(failed * 2), "the hosts in the alerts")
+
+
+@scene("place 3 invited")
+def a_late_switch_raises_no_alert_and_a_crash_raises_one(hosts):
+    install_alerts(hosts)
+    for verb in "kill", "cut", "start":
+        for name in hosts.names:
+            hosts.perform(f"{verb} {name}")
+    time.sleep(20)
+    hosts.until("n1", "muster history --json | grep member-failed")
+    hosts.perform("heal")
+    for name in hosts.names:
+        hosts.until(name, ALL_ALIVE)
+    hosts.perform("kill n3")
+    check_alerts(hosts, ["n1", "n2"], ["n3"])
+
+
+@scene("place 3 invited")
+def a_host_whose_cable_is_pulled_reports_no_healthy_peer(hosts):
+    install_alerts(hosts, has_local_relay=False)
+    hosts.must("n3", "ip link set eth0 down")
+    hosts.until("n3", "muster hooks status --json | jq -se 'all(.failed >= 4)'", 90)
+    hosts.until("n1", "test -s /mnt/pages -a -s /mnt/mail")
+    hosts.must("n3", "ip link set eth0 up; ip route replace default via 10.0.0.254")
+    for name in hosts.names:
+        hosts.until(name, ALL_ALIVE)
+    check_alerts(hosts, hosts.names, ["n3"])
+
+
+@scene("place 3 invited")
+def a_leader_that_crashes_during_the_debounce_loses_no_alert(hosts):
+    install_alerts(hosts)
+    hosts.perform("kill n3")
+    hosts.until("n1", "muster wait --member n3=failed --timeout 1s && muster leader --am-i --unfenced")
+    hosts.perform("kill n1")
+    check_alerts(hosts, ["n2"], ["n1", "n3"])
+
+
+@scene("place 3 invited")
+def a_clean_stop_raises_no_alert(hosts):
+    install_alerts(hosts)
+    hosts.perform("stop n3")
+    hosts.until("n1", "muster hooks status --json | jq -se 'all(.done >= 1)'")
+    check_alerts(hosts, ["n1", "n2"], [])
