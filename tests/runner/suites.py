@@ -22,6 +22,8 @@ FORMATS = ("swim/*", "agent/core/*", "agent/features/*", "agent/storage/*", "age
            "agent/frontends/api/wire/*", "agent/platform/format/*encoder*", "cli/commands/watch/cursor.*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/install.cmake",
              "docs/*.[1578]", "daemon/toolchain/*")
+# The units, the packaging, and the code that talks to systemd.
+SERVICE = ("systemd/*", "daemon/lifecycle/*", "tests/systemd/*")
 # The files of the demo and of the quick suites.
 README_COMMANDS = ("daemon/demo.sh", "daemon/toolchain/*", "tests/run.sh",
                    *(f"tests/{folder}/*" for folder in ("compat", "e2e", "fuzz", "interop", "lint", "runner", "sim",
@@ -48,6 +50,13 @@ def agents(name: str, summary: str, command: str, limit_minutes: float, *, needs
     """A suite of real agents, run by the harness in tests/interop."""
     return Step(name, summary, bash(command), Load.WAITING, limit_minutes, needs=("release", "serf", *needs),
                 packages=("harness", *packages), counts_cases=True, pattern="part of a case's name", paths=paths)
+
+
+def systemd(name: str, release: str, options: str, paths: tuple[str, ...]) -> Step:
+    return Step(name, f"the package under a real systemd, in containers of {release}",
+                bash(f"tests/systemd/run.sh {options}"), Load.WAITING, 20, needs=("release",),
+                packages=("harness", "faults", "bootstrap", "deb", "systemd"), counts_cases=True, needs_root=True,
+                online=True, paths=paths)
 
 
 def catch2(name: str, summary: str, command: str, needs: str, *, load: Load = Load.BUSY,
@@ -101,11 +110,9 @@ STEPS = (
            paths=(*PROTOCOL, "agent/frontends/api/*", "agent/controllers/*", "agent/platform/net/*",
                   "agent/runtime/*", "daemon/*serf*",
                   "tests/interop/*", "tests/vectors/*")),
-    Step("systemd", "the package under a real systemd, in three containers", bash("tests/systemd/run.sh"),
-         Load.WAITING, 20, needs=("release",), packages=("harness", "faults", "bootstrap", "deb", "systemd"),
-         counts_cases=True, needs_root=True, online=True,
-         paths=("systemd/*", "daemon/*", "tests/systemd/*", "docs/examples/locks/*", "docs/examples/vip/*",
-                "docs/proxies.md")),
+    systemd("systemd", "this host's Debian release", "",
+            (*SERVICE, "daemon/*", "docs/examples/locks/*", "docs/examples/vip/*", "docs/proxies.md")),
+    systemd("systemd-13", "Debian 13", "--debian 13", SERVICE),
     Step("package", "the Debian package, installed in a bare Debian", bash("tests/package/run.sh"), Load.WAITING,
          20, needs=("release",), packages=("harness", "bootstrap", "deb", "package"), counts_cases=True,
          needs_root=True, online=True, builds="release",
@@ -222,9 +229,9 @@ STYLE = ("format", "python", "javascript")
 # --changed runs these after any change.
 EVERY_CHANGE = ("storms-rest", "tidy")
 # `compat-release`, `e2e`, `interop`, `asan` and `storms-full` include all cases of their quick counterparts.
-FULL = ("compat-release", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
-        "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "portable", "consul", "bench",
-        "released", "e2e-main-asan", "unprivileged", "latest-unit", "latest", *STYLE)
+FULL = ("compat-release", "e2e", "interop", "systemd", "systemd-13", "package", "upgrade", "page", "monitoring",
+        "services", "docs", "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "portable",
+        "consul", "bench", "released", "e2e-main-asan", "unprivileged", "latest-unit", "latest", *STYLE)
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")
 

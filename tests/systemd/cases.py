@@ -11,10 +11,11 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import one_host
 import recipes
 import runtimes
 import tour
-from machines import Failed, Machine, base_root, make_bridge, output_of, wait_until
+from machines import RELEASES, Failed, Machine, base_root, debian, make_bridge, output_of, wait_until
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 KEY = "R0gsdSHvTVDdqSICPeL8vmbHa3rU8sAAYhpHGKhmQhM="
@@ -39,7 +40,8 @@ def same(found, expected, what):
 
 class World:
     def __init__(self, options):
-        self.folder = REPOSITORY / "build/systemd"
+        self.release = RELEASES.get(options.debian) or debian("debian_release")[0]
+        self.folder = REPOSITORY / "build/systemd" / self.release
         self.folder.mkdir(parents=True, exist_ok=True)
         self.build = REPOSITORY / options.build
         version = output_of(self.build / "daemon/musterd", "--version").split()[1]
@@ -49,6 +51,7 @@ class World:
         self.newer_deb = self.with_version(self.newer_version)
         self.machines = [Machine(f"m{n}", f"10.90.0.{n}", self.folder) for n in (1, 2, 3)]
         self.m1, self.m2, self.m3 = self.machines
+        self.single = Machine("single", "10.90.0.4", self.folder)
 
     def packed(self):
         output_of("cpack", "-G", "DEB", "-B", self.folder, cwd=self.build)
@@ -66,14 +69,14 @@ class World:
         output_of("rm", "-rf", unpacked)
         return newer
 
-    def start(self):
+    def start(self, machines):
         make_bridge()
-        tarball = base_root(self.folder, self.deb)
+        tarball = base_root(self.folder, self.release, self.deb)
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda machine: machine.unpack(tarball), self.machines))
-        for machine in self.machines:
+            list(pool.map(lambda machine: machine.unpack(tarball), machines))
+        for machine in machines:
             machine.boot()
-        for machine in self.machines:
+        for machine in machines:
             machine.wait_for_boot()
 
     def configure(self, machine, more=""):
@@ -674,6 +677,8 @@ def purged(w):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--build", default="build/release")
+    parser.add_argument("--debian", choices=RELEASES)
+    parser.add_argument("--one-host", action="store_true")
     parser.add_argument("--keep", action="store_true")
     parser.add_argument("--prepare", action="store_true", help="make what needs the network, and end")
     options = parser.parse_args()
@@ -681,17 +686,18 @@ def main():
     try:
         world = World(options)
         if options.prepare:
-            base_root(world.folder, world.deb)
+            base_root(world.folder, world.release, world.deb)
             return 0
     except Failed as error:
         print(f"not so: a package, and a Debian to install it in (is a mirror reachable?)\n  {error}")
         print("0 passed, 1 failed")
         return 1
+    machines = [world.single, *([] if options.one_host else world.machines)]
     try:
         began = time.monotonic()
-        world.start()
-        print(f"three machines are up ({time.monotonic() - began:.1f} s)", flush=True)
-        for what, function in CASES:
+        world.start(machines)
+        print(f"the machines run {world.release} ({time.monotonic() - began:.1f} s)", flush=True)
+        for what, function in one_host.CASES + ([] if options.one_host else CASES):
             began = time.monotonic()
             try:
                 function(world)
@@ -707,7 +713,7 @@ def main():
         failed += 1
         print(f"not so: the machines boot\n  {error}", flush=True)
     finally:
-        for machine in world.machines:
+        for machine in machines:
             machine.power_off()
             if not options.keep:
                 output_of("rm", "-rf", machine.root, machine.console)

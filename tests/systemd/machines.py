@@ -16,7 +16,10 @@ BASE = ["curl", "systemd", "systemd-sysv", "dbus", "iproute2", "init-system-help
 # What only takes time at a boot, or waits for a terminal.
 MASKED = ["console-getty.service", "apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer",
           "e2scrub_all.timer", "fstrim.timer", "systemd-logind.service", "systemd-update-utmp.service",
-          "systemd-resolved.service"]
+          "systemd-resolved.service",
+          # On Debian 13, systemd-networkd would take over host0.
+          "systemd-networkd.service", "systemd-networkd.socket", "systemd-networkd-wait-online.service"]
+RELEASES = {"12": "bookworm", "13": "trixie"}
 BRIDGE = "muster0"
 
 
@@ -44,36 +47,27 @@ def wait_until(what, condition, seconds=30):
         time.sleep(0.1)
 
 
-def debian(function):
+def debian(function, *arguments):
     """Returns the words that a function of tests/support/debian.sh prints."""
     script = Path(__file__).parents[1] / "support/debian.sh"
-    return output_of("bash", "-c", f'source "$0" && {function}', script).split()
+    return output_of("bash", "-c", f'source "$0" && {function}', script, *arguments).split()
 
 
-def depends_of(deb):
-    """The packages that it needs, the first of alternatives."""
-    names = set()
-    for each in output_of("dpkg-deb", "-f", deb, "Depends", "Pre-Depends").split("\n"):
-        for alternatives in each.partition(":")[2].split(","):
-            words = alternatives.split("|")[0].split()
-            if words:
-                names.add(words[0])
-    return names
-
-
-def base_root(folder, deb):
-    """A tarball of this host's Debian release with all that the package depends on; made once for each list of packages."""
-    release = debian("debian_release")[0]
-    wanted = sorted(set(BASE) | depends_of(deb))
-    key = hashlib.sha256("\n".join(wanted + MASKED + [release]).encode()).hexdigest()[:12]
+def base_root(folder, release, deb):
+    """Returns a tarball of the Debian release with the package's dependencies. It is made once for each list of them."""
+    depends = output_of("dpkg-deb", "-f", deb, "Depends").strip()
+    key = hashlib.sha256("\n".join([*BASE, *MASKED, depends]).encode()).hexdigest()[:12]
     tarball = folder / f"root-{key}.tar"
     if tarball.exists():
         return tarball
     root = folder / "debootstrap"
     shutil.rmtree(root, ignore_errors=True)
     print(f"debootstrap, into {tarball}", flush=True)
-    output_of("debootstrap", "--variant=minbase", f"--include={','.join(wanted)}", release, root,
+    output_of("debootstrap", "--variant=minbase", f"--include={','.join(BASE)}", release, root,
               *debian("debian_mirror"))
+    # Unlike debootstrap, apt finds a library that this release has renamed, such as libnettle8t64.
+    for words in (["update"], ["satisfy", "--yes", "--no-install-recommends", depends]):
+        debian('in_debian "$@"', root, "DEBIAN_FRONTEND=noninteractive", "apt-get", *words)
     for pattern in ("var/cache/apt/archives/*.deb", "var/cache/apt/*.bin", "var/lib/apt/lists/*_*"):
         for file in root.glob(pattern):
             file.unlink()

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from machines import BRIDGE, Failed, output_of, wait_until
 
-README = (Path(__file__).resolve().parents[2] / "README.md").read_text()
+REPOSITORY = Path(__file__).resolve().parents[2]
 UNUSED_IDENTITY = "an identity that its agent does not use"
 READER = """[Unit]
 Requires=musterd.service
@@ -19,9 +19,10 @@ ExecStart=sh -ec 'muster members --json > /root/members; muster leader --json > 
 """
 
 
-def block(text):
-    """Returns the README's only code block that contains the text."""
-    [found] = [each for each in re.findall(r"(?ms)^```\w[^\n]*\n(.*?)^```", README) if text in each]
+def block(text, page="README.md"):
+    """Returns the page's only code block that contains the text."""
+    blocks = re.findall(r"(?ms)^```\w[^\n]*\n(.*?)^```", (REPOSITORY / page).read_text())
+    [found] = [each for each in blocks if text in each]
     return found
 
 
@@ -75,19 +76,19 @@ def run_hook(world):
                lambda: log.exists() and log.read_text() == "member-leave m3\nmember-join m3\n")
 
 
-def use_socket(world):
-    world.m1.run("userdel", "app", check=False)
-    shell(world.m1, block("useradd"))
+def use_socket(machine):
+    machine.run("userdel", "app", check=False)
+    shell(machine, block("useradd"))
     set_tag, list_members = re.findall(r"(?m)^\$ (.*)", block("--unix-socket"))
-    expect('"Error":""', shell(world.m1, set_tag, "app"))
-    expect('"name":"m1"', shell(world.m1, list_members, "app"))
-    wait_until("another host sees the tag", lambda: "role=web" in world.m2.run("muster", "members"))
+    expect('"Error":""', shell(machine, set_tag, "app"))
+    expect(f'"name":"{machine.name}"', shell(machine, list_members, "app"))
 
 
 def follow(world):
     form_cluster(world)
     run_hook(world)
-    use_socket(world)
+    use_socket(world.m1)
+    wait_until("another host sees the tag", lambda: "role=web" in world.m2.run("muster", "members"))
 
 
 def start_behind_late_link(world):
