@@ -72,6 +72,9 @@ public:
     void send_self_to_all(Output& out);
     // Like send_self_to_all(), for the leave that depart() has broadcast.
     void send_departure_to_all(Output& out);
+    // Like send_self_to_all(), for a user message. `payload` excludes the type byte. Sends nothing
+    // if the message does not fit a gossip packet.
+    void send_user_to_all(BytesView payload, Output& out);
     // Sends the leave directly to every live member, unless the cluster is very large. Call just
     // before exiting. REQUIRES: leaving()
     void send_final_leave(Output& out);

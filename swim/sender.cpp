@@ -48,7 +48,7 @@ void Sender::broadcast_user(Tier tier, BytesView payload, std::uint64_t ticket, 
 
 void Sender::push(BroadcastQueue& queue, BytesView subject, BytesView message, std::uint64_t ticket,
                   Output& out) const {
-    if (message.size() + compound_part_overhead <= gossip_budget()) {
+    if (fits_gossip_packet(message)) {
         queue.push(subject, message, ticket, out.finished);
         return;
     }

@@ -65,6 +65,9 @@ public:
     // Returns the bytes available in a gossip packet. Each message also uses
     // compound_part_overhead.
     std::size_t gossip_budget() const;
+    bool fits_gossip_packet(BytesView message) const {
+        return message.size() + compound_part_overhead <= gossip_budget();
+    }
     bool idle() const;
     bool has_new_items() const;
     // Returns true if all queued broadcasts would fit into one packet.

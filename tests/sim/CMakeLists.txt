@@ -17,6 +17,7 @@ muster_test(sim_tests
     congestion_test.cpp
     coordinates_test.cpp
     detection_test.cpp
+    direct_copies_test.cpp
     event_loss_test.cpp
     events_test.cpp
     gossip_test.cpp

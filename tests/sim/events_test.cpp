@@ -1,5 +1,6 @@
 // User events are delivered to every member exactly once, despite network faults.
 #include <map>
+#include <utility>
 
 #include "agent/sim/invariants.h"
 #include "swim/wire/repair_messages.h"
@@ -492,6 +493,7 @@ TEST_CASE("User events: each member gossips an event four times, and sends more 
         return false;
     });
     REQUIRE(sim.user_event(0, "deploy", ""));
+    CHECK(std::exchange(gossiped[0], 0) == 8);  // the direct copies
     sim.run_for(20s);
     check_told_once(sim, "deploy");
     CHECK(repaired >= one_if(one_is_missed));

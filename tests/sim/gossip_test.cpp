@@ -1,6 +1,7 @@
 // Updates spread promptly, within the retransmit limit and despite faults.
 // Schedules S1 and S7 are in docs/internals/detection.md.
 #include <map>
+#include <utility>
 
 #include "swim/formulas.h"
 #include "swim/wire/codec.h"
@@ -72,6 +73,7 @@ TEST_CASE("Gossip: no member exceeds the retransmit limit for an update") {
         });
     });
     sim.set_tags(0, {{"turn", "a"}});
+    CHECK(std::exchange(sent[0], 0) == n - 1);  // the direct copies
     sim.run_for(20s);
     const unsigned limit = swim::retransmit_limit(sim.config(0).swim.retransmit_mult, n);
     for (HostId host = 0; host < n; ++host) {

@@ -270,6 +270,8 @@ TEST_CASE("Repair: it gets past a small MTU, and reports it") {
     for (std::size_t burst = 1; burst <= 12; ++burst) {
         if (!small_mtu)
             miss_gossip(sim, 3);
+        // This keeps gossip busy, so that no large event is sent directly, in a small packet.
+        REQUIRE(sim.user_event(0, "small", ""));
         for (int i = 0; i < 3; ++i)
             REQUIRE(sim.user_event(0, "large", Bytes(400, 'x')));
         sim.run_for(5s);

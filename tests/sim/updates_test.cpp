@@ -1,6 +1,7 @@
 // How a single node sends and applies updates. A cluster converges even if one of these rules is
 // broken, because repair and push/pull make up for it. So these tests check the immediate effect.
 #include <set>
+#include <utility>
 
 #include "swim/formulas.h"
 #include "swim/wire/codec.h"
@@ -148,12 +149,14 @@ TEST_CASE("Gossip: the extra round sends half of an update's copies") {
     });
     // The last copy of this update is sent in a regular round, so the next one is not imminent.
     REQUIRE(sim.set_tags(0, {{"turn", "1"}}));
+    CHECK(std::exchange(copies, {}).size() == 8);  // the direct copies
     const unsigned limit = swim::retransmit_limit(sim.config(0).swim.retransmit_mult, 9);
     REQUIRE(sim.run_until([&] { return copies.size() == limit; }, 5s));
     sim.run_for(sim.config(0).swim.gossip_interval / 2);
     copies.clear();
 
     REQUIRE(sim.set_tags(0, {{"turn", "2"}}));
+    CHECK(std::exchange(copies, {}).size() == 8);
     sim.run_for(5s);
     REQUIRE(copies.size() == limit);
     CHECK(copies.count(*copies.begin()) == limit / 2);
@@ -164,13 +167,16 @@ TEST_CASE("Gossip: successive rounds rotate through all members") {
     Sim sim{seed, without_probes()};
     sim.start(9);
     std::set<HostId> recipients;
+    bool is_gossip = false;
     sim.tap([&](const SentDatagram& sent) {
-        if (sent.to && announces_self(sim, sent, 0))
+        if (is_gossip && sent.to && announces_self(sim, sent, 0))
             recipients.insert(*sent.to);
     });
     // Each update has four copies.
     for (const char* turn : {"1", "2"}) {
+        is_gossip = false;  // the direct copies reach every member
         REQUIRE(sim.set_tags(0, {{"turn", turn}}));
+        is_gossip = true;
         sim.run_for(5s);
     }
     CHECK(recipients.size() == 8);

@@ -96,3 +96,28 @@ def settings_spread_in_a_cluster_with_a_release_and_serf(run, previous):
     old.start(serf)
     wait_until(lambda: old.cli("kv", "get", "key").stdout == "value", 30, "the value after the upgrade")
     check_equal({member[2] for member in serf.table().values()}, {"alive"}, "the members at Serf")
+
+
+@case_for_each_release(budget=90)
+def a_direct_copy_does_not_repeat_an_event_or_a_query_at_a_release_or_at_serf(run, previous):
+    new, old, serf = mixed_cluster(run, previous)
+    streams = [run.closing(agent.events("user,query")) for agent in (new, old, serf)]
+
+    def names(stream):
+        return sorted(record["Name"] for _, record in list(stream.records))
+
+    def has_arrived(name):
+        return all(name in names(stream) for stream in streams)
+
+    def is_idle():
+        return not any(int(agent.rpc.stats()["serf"][queue]) for agent in (new, old, serf)
+                       for queue in ("event_queue", "query_queue", "intent_queue"))
+
+    sent = [(kind, f"{kind}-{number}") for kind in ("event", "query") for number in range(3)]
+    for kind, name in sent:
+        wait_until(is_idle, 30, "idle gossip")
+        flags = ["--timeout=1s"] if kind == "query" else []
+        check_equal(new.cli(kind, name, *flags).returncode, 0, f"the exit code for {name}")
+        wait_until(lambda: has_arrived(name), 30, f"{name} on every agent")
+    wait_until(is_idle, 30, "the end of the gossip")
+    check_equal([names(stream) for stream in streams], [[name for _, name in sent]] * 3, "the deliveries")

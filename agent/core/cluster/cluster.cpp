@@ -424,7 +424,7 @@ Result<void> Cluster::user_event(TimePoint now, RequestId request, BytesView nam
     buffers_.receive(event);
     report_missed_events(now, out);
     coalescer_.add(now, {event.ltime, Bytes(name), Bytes(payload), coalesce}, out.user_events);
-    out.broadcasts.push_back({Tier::Event, no_broadcast, *std::move(message)});
+    out.broadcasts.push_back({Tier::Event, no_broadcast, *std::move(message), /*is_urgent=*/true});
     RequestDone done;
     done.request = request;
     done.ltime = event.ltime;

@@ -26,6 +26,7 @@ struct Broadcast {
     Tier tier = Tier::Intent;
     BroadcastId id = no_broadcast;  // if set, call Cluster::transmitted() on completion
     Bytes message;
+    bool is_urgent = false;  // this node's own event or query, which may also be sent directly
 };
 
 // A message to send to one member as a single packet. Delivery is not guaranteed.

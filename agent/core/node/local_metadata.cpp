@@ -58,7 +58,7 @@ void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Ta
     tags_ = tags;
     for (const auto& feature : features_.all())
         feature->on_tags_changed(now);
-    announce(now, request, effects);
+    announce(now, request, swim::DirectCopies::IfIdle, effects);
 }
 
 bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
@@ -67,11 +67,8 @@ bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
         is_due = feature->update_tags(now) || is_due;
     if (!is_due)
         return false;
-    const std::uint32_t incarnation = swim_.self().incarnation;
-    announce(now, std::nullopt, effects);
     // Gossip can miss a member. Repair relies on probes, which are rare just after an outage.
-    if (swim_.self().incarnation != incarnation)
-        swim_.send_update_to_all(effects.wire);
+    announce(now, std::nullopt, swim::DirectCopies::Always, effects);
     return true;
 }
 
@@ -87,7 +84,7 @@ bool LocalMetadata::set_muster_tag(TimePoint now, Bytes muster_tag, Effects& eff
     if (muster_tag == muster_tag_ || muster_tag_deferred_)
         return false;
     muster_tag_ = std::move(muster_tag);
-    announce(now, std::nullopt, effects);
+    announce(now, std::nullopt, swim::DirectCopies::Never, effects);
     return true;
 }
 
@@ -98,7 +95,7 @@ bool LocalMetadata::set_drain(TimePoint now, RequestId request, std::optional<Ti
         effects.done.push_back({request, 0, {}, {}});
         return false;
     }
-    announce(now, request, effects);
+    announce(now, request, swim::DirectCopies::IfIdle, effects);
     return true;
 }
 
@@ -115,7 +112,7 @@ bool LocalMetadata::on_broadcast_finished(std::uint64_t ticket, Effects& effects
 bool LocalMetadata::expire_drain(TimePoint now, Effects& effects) {
     if (!drain_.tick(now))
         return false;
-    announce(now, std::nullopt, effects);
+    announce(now, std::nullopt, swim::DirectCopies::IfIdle, effects);
     return true;
 }
 
@@ -158,7 +155,8 @@ Bytes LocalMetadata::encode() const {
 }
 
 // Broadcasts the current metadata. `request` completes when the broadcast has finished.
-void LocalMetadata::announce(TimePoint now, std::optional<RequestId> request, Effects& effects) {
+void LocalMetadata::announce(TimePoint now, std::optional<RequestId> request,
+                             swim::DirectCopies copies, Effects& effects) {
     const Bytes meta = encode();
     snapshot_tracker_.mark_self_dirty();
     // Skip the alive broadcast in two cases. After a leave, peers would mark this node alive again
@@ -173,7 +171,7 @@ void LocalMetadata::announce(TimePoint now, std::optional<RequestId> request, Ef
     if (request)
         updates_.push_back({ticket, *request, now + broadcast_timeout_});
     const bool alone = swim_.table().live() <= 1;
-    swim_.update(now, meta, ticket, effects.wire);
+    swim_.update(now, meta, ticket, effects.wire, copies);
     if (alone)
         effects.wire.finished.push_back(ticket);
 }

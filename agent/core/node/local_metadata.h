@@ -84,7 +84,8 @@ private:
     static constexpr std::uint64_t ticket_base = std::uint64_t{1} << 61U;
 
     Bytes encode() const;
-    void announce(TimePoint now, std::optional<RequestId> request, Effects& effects);
+    void announce(TimePoint now, std::optional<RequestId> request, swim::DirectCopies copies,
+                  Effects& effects);
 
     swim::Swim& swim_;
     SnapshotTracker& snapshot_tracker_;

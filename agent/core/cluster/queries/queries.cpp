@@ -134,6 +134,8 @@ Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
             ? spec.timeout
             : default_query_timeout(config_.gossip_interval, config_.query_timeout_mult, on_wire);
     Broadcast broadcast{Tier::Query, no_broadcast, {}};
+    // A trace is meant to show the path of gossip.
+    broadcast.is_urgent = purpose == Purpose::Client && spec.name != trace_query;
     encode(query, broadcast.message);
     if (broadcast.message.size() > config_.query_size_limit) {
         return Error{"query exceeds limit of " + std::to_string(config_.query_size_limit) +
