@@ -51,7 +51,7 @@ def at(samples, where) -> float:
     if where == "max":
         return max(samples)
     ordered = sorted(samples)
-    return ordered[min(len(ordered) - 1, int(len(ordered) * 0.99))]
+    return ordered[min(len(ordered) - 1, len(ordered) * int(where.removeprefix("p")) // 100)]
 
 
 def run(name, scale, kind) -> dict:

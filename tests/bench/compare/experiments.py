@@ -27,7 +27,7 @@ class Row:
     unit: str
     bound: float = None
     more: bool = False
-    at: str = "median"      # or "p99" or "max", of the samples of all rounds
+    at: str = "median"      # or "p90", "p99" or "max", of the samples of all rounds
     most: float = None
     steady: bool = True
     against: str = None
@@ -187,15 +187,37 @@ def quiet(fleet):
     fleet.look()
 
 
-@experiment(Row("tag", "a tag changes, until the last of 50 knows", "s", 0.25),
-            Row("event", "a user event, until the last of 50 has it", "s", 0.25), waits=True)
+def news_rows(members, bound=None) -> list:
+    titles = {"tag": f"a tag changes, until the last of {members} knows",
+              "event": f"a user event, until the last of {members} has it"}
+    return [row for figure, title in titles.items() for row in (
+        Row(figure, title, "s", bound),
+        Row(figure, "the same, 90th percentile", "s", at="p90"),
+        Row(figure, "the same, against musterd's median", "s", 2, at="p90", own=figure, steady=False))]
+
+
+@experiment(*news_rows(5), rounds=1, waits=True)
+def news_5(kind, scale):
+    return measure_news(kind, 5, scale(40, 5))
+
+
+@experiment(*news_rows(10), rounds=1, waits=True)
+def news_10(kind, scale):
+    return measure_news(kind, 10, scale(40, 5))
+
+
+@experiment(*news_rows(50, 0.04), rounds=1, waits=True)
 def news(kind, scale):
-    with Fleet(kind, scale(50, 20)) as fleet:
+    return measure_news(kind, scale(50, 20), scale(40, 5))
+
+
+def measure_news(kind, members, samples):
+    with Fleet(kind, members) as fleet:
         fleet.gather()
         fleet.settle()
         streams = [EventStream(agent.connect, "user") for agent in fleet.agents]
         tag, event = [], []
-        for number in range(scale(8, 5)):
+        for number in range(samples):
             source = fleet.agents[number % len(fleet.agents)]
             quiet(fleet)
             moment = time.monotonic()
