@@ -85,6 +85,7 @@ private:
     void give(Input input) {
         Output out;
         input(out);
+        election_->check(now_);
         for (const Outgoing& message : out.messages) {
             MUSTER_ASSERT(message.bytes.size() <= max_message_size);
             MUSTER_ASSERT(decode_message(message.bytes).has_value());

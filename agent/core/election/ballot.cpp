@@ -130,4 +130,13 @@ void Ballot::promise_self(TimePoint until) {
     promise_ = {std::max(promise_.until, until), state.term, state.id};
 }
 
+void Ballot::check(TimePoint now) const {
+    MUSTER_ASSERT(state.id != no_voter);
+    MUSTER_ASSERT(!state.record || validate(*state.record).has_value());
+    MUSTER_ASSERT(state.key().term <= state.term);
+    MUSTER_ASSERT(promise_.term <= state.term && released_term_ <= state.term);
+    // The wait after a restart outlasts every promise (rule 5).
+    MUSTER_ASSERT(promise_.until <= now + milliseconds(state.longest_promise_ms));
+}
+
 }  // namespace muster::election

@@ -68,6 +68,7 @@ public:
     TimePoint wait_until() const { return wait_until_; }
     Term released_term() const { return released_term_; }
     std::uint32_t promise_left_ms(TimePoint now) const;
+    void check(TimePoint now) const;  // see Election::check()
 
     HardState state;
 

@@ -833,6 +833,7 @@ TimePoint Election::hold_off_end(TimePoint now, Duration hold_off) const {
 // Releases the voters from their promises. REQUIRES: no holder is acting. Otherwise the next leader
 // could start a command while the previous one is still running (F13).
 void Election::finish_resigning(TimePoint now, Output& out) {
+    MUSTER_ASSERT(!handover_.any_active(now));
     const Record record = *state().record;
     const Resignation resignation = *handover_.resignation();
     const LeaderLease::Peer* target = lease_->peer(resignation.target);
@@ -1358,6 +1359,56 @@ Bytes Election::digest(TimePoint now) const {
     write_gate_.digest_queue(digest);
     digest.add(mailbox_.deferred_count());
     return digest.bytes();
+}
+
+// ---- Invariants ----
+
+void Election::check(TimePoint now) const {
+    ballot_.check(now);
+    write_gate_.check(state());
+    handover_.check();
+    // Every change of a candidate's hard state begins a write at once.
+    MUSTER_ASSERT(!config_.candidate || write_gate_.busy() || write_gate_.failed() ||
+                  write_gate_.is_durable(state()));
+    MUSTER_ASSERT(lease_ || !handover_.resigning());
+    check_campaign();
+    if (lease_)
+        check_leadership();
+}
+
+void Election::check_campaign() const {
+    if (campaign_.phase() == Phase::Waiting) {
+        MUSTER_ASSERT(!campaign_.awaits_votes());
+        return;
+    }
+    MUSTER_ASSERT(!lease_ && state().record && can_vote());
+    MUSTER_ASSERT(campaign_.phase() == Phase::PreVoting || state().voted_for == state().id);
+    // A candidate requests votes only once its own is on disk (I7).
+    MUSTER_ASSERT(!campaign_.awaits_votes() || (state().voted_for == state().id &&
+                                                !has_unwritten_vote(state(), stored_state())));
+}
+
+// Only the winner of the current term has a lease (I1).
+void Election::check_leadership() const {
+    MUSTER_ASSERT(state().record && !state().lacks_annex() && can_vote());
+    MUSTER_ASSERT(lease_->term() == state().term && state().voted_for == state().id);
+    MUSTER_ASSERT(!has_unwritten_vote(state(), stored_state()));
+    const Record& record = *state().record;
+    lease_->check(record, state().id);
+    MUSTER_ASSERT(inherited_term_ < lease_->term() && lease_->committed <= stored_state().key());
+
+    // The leader makes the same promise as its voters (F7).
+    const Promise& promise = ballot_.promise();
+    MUSTER_ASSERT(promise.term == lease_->term() && promise.leader == state().id);
+    if (ballot_.released_term() == lease_->term())
+        return;
+    // On the fastest allowed clock, that promise outlasts a lease on the slowest (F8, F9).
+    constexpr std::int64_t million = 1'000'000;
+    const std::int64_t drift = record.drift_ppm;
+    const auto promised = std::chrono::floor<milliseconds>(promise.until - lease_->last_round());
+    MUSTER_ASSERT(promised.count() * (million - drift) >=
+                  record.requested_lease_ms() * (million + drift));
+    MUSTER_ASSERT(lease_end() <= promise.until && handover_.last_end() <= promise.until);
 }
 
 }  // namespace muster::election

@@ -184,6 +184,10 @@ public:
     // Returns a voter that is not known to be able to store an annex, or null. Leader only.
     const Voter* voter_without_annex_support() const;
 
+    // Asserts the invariants of the whole state. Only tests call it, between inputs. It assumes
+    // that no message was forged.
+    void check(TimePoint now) const;
+
 private:
     // Inputs
     void catch_up(TimePoint now, Output& out);
@@ -273,6 +277,9 @@ private:
     StatusContext status_context(TimePoint now) const;
     void handle(TimePoint now, const Message& message, const LeaderRequest& body, Output& out);
     void handle(TimePoint now, const Message& message, const LeaderResponse& body, Output& out);
+
+    void check_campaign() const;
+    void check_leadership() const;
 
     // A voter takes no part in elections after a failed write, or after preparing a recovery.
     bool can_vote() const { return !write_gate_.failed() && !(state().prepared && state().record); }

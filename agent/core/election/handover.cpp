@@ -1,6 +1,9 @@
 #include "agent/core/election/handover.h"
 
 #include <algorithm>
+#include <set>
+
+#include "swim/base/assert.h"
 
 namespace muster::election {
 
@@ -77,6 +80,15 @@ TimePoint Handover::last_end() const {
     for (const auto& [id, holder] : holders_)
         last = std::max(last, holder.end);
     return last;
+}
+
+void Handover::check() const {
+    MUSTER_ASSERT(holders_.size() <= max_holders);
+    // A name has one holder in a term, even after that holder has vanished (F12).
+    std::set<BytesView> names;
+    for (const auto& [id, holder] : holders_)
+        names.insert(holder.name);
+    MUSTER_ASSERT(names.size() == holders_.size());
 }
 
 }  // namespace muster::election

@@ -64,6 +64,7 @@ public:
     const std::optional<Resignation>& resignation() const { return resignation_; }
     // Returns when the last hold expires.
     TimePoint last_end() const;
+    void check() const;  // see Election::check()
 
 private:
     struct Holder {

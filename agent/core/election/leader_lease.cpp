@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "agent/core/election/timing.h"
+#include "swim/base/assert.h"
 
 namespace muster::election {
 
@@ -155,6 +156,29 @@ std::vector<VoterId> LeaderLease::answering(const Record& record, VoterId self,
         }
     }
     return ids;
+}
+
+void LeaderLease::check(const Record& record, VoterId self) const {
+    // A leader rewrites the record in its own term, and acts only once that is committed (rule 6).
+    MUSTER_ASSERT(record.key.term == term_ && committed <= record.key);
+    MUSTER_ASSERT(committed.term == term_ || (committed == Key{} && !acquired));
+    // One change is in flight at a time (F3).
+    MUSTER_ASSERT(!acquired || record.key.index <= committed.index + 1);
+    MUSTER_ASSERT(peers_.size() <= max_peers && own_.sent <= last_round_);
+    for (const auto& [id, known] : peers_) {
+        MUSTER_ASSERT(known.acked_seq <= known.sent_seq && known.sent_seq <= seq_);
+        // A promise counts from when its Append was sent (F10).
+        MUSTER_ASSERT(known.sent <= known.last_sent_at);
+    }
+    // A majority of both voter sets is bound for as long as the lease lasts.
+    const TimePoint end = lease_end(record, self);
+    const auto is_bound = [&](VoterId id) {
+        if (id == self)
+            return own_.sent + milliseconds(own_.lease_ms) >= end;
+        const Peer* known = peer(id);
+        return known != nullptr && known->sent + milliseconds(known->lease_ms) >= end;
+    };
+    MUSTER_ASSERT(end == TimePoint::min() || majority(record, is_bound));
 }
 
 }  // namespace muster::election

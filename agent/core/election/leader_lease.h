@@ -55,6 +55,7 @@ public:
     Term term() const { return term_; }
     TimePoint began() const { return began_; }
 
+    void check(const Record& record, VoterId self) const;  // see Election::check()
     void digest(Duration horizon, Digest& digest) const;
 
     // ---- Renewals ----

@@ -106,6 +106,22 @@ std::optional<Message> WriteGate::dequeue(const HardState& state) {
     return next;
 }
 
+void WriteGate::check(const HardState& state) const {
+    MUSTER_ASSERT(unwritten_.has_value() == (failed_ && !busy()));
+    MUSTER_ASSERT(queued_.size() <= max_queued_messages);
+    // The end of a write releases the messages that depend on `state`, so the write has it (I7).
+    MUSTER_ASSERT(!busy() || failed_ || *in_flight_ == state);
+    if (stored_.id != state.id)
+        return;
+    // The state never goes back behind the disk (I3). Only a former voter drops its record.
+    MUSTER_ASSERT(stored_.term <= state.term);
+    MUSTER_ASSERT(!state.record || stored_.key() <= state.key());
+    MUSTER_ASSERT(stored_.longest_promise_ms <= state.longest_promise_ms);
+    // A voter votes at most once per term (rule 2).
+    MUSTER_ASSERT(stored_.term < state.term || stored_.voted_for == no_voter ||
+                  stored_.voted_for == state.voted_for);
+}
+
 void WriteGate::digest_writes(Digest& digest) const {
     digest.add(stored_);
     digest.add(std::uint64_t{busy()} + 2 * std::uint64_t{failed_} +

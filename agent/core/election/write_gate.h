@@ -65,6 +65,7 @@ public:
     std::optional<Message> dequeue(const HardState& state);
     void drop_queued() { queued_.clear(); }
 
+    void check(const HardState& state) const;  // see Election::check()
     void digest_writes(Digest& digest) const;
     void digest_queue(Digest& digest) const;
 

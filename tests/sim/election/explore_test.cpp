@@ -167,6 +167,7 @@ private:
             if (!voter.election)
                 continue;
             const Election& election = *voter.election;
+            election.check(clock(scene));
             acting += election.is_leader(clock(scene)) ? 1U : 0U;
             if (const Term term = election.lease_term(); term != 0) {
                 const auto [leader, first] = scene.leaders.emplace(term, election.state().id);

@@ -35,6 +35,7 @@ void Invariants::look(HostId host) {
     ++steps_;
     if (world_.up(host)) {
         const Election& election = *world_[host].election;
+        election.check(world_.local(host));
         check_state(host, election);
         check_leader(host, election);
     }

@@ -194,6 +194,7 @@ public:
 private:
     void take(const std::string& name, Output& out) {
         TestVoter& from = host(name);
+        from.election->check(local(name));
         from.refused += out.refused;
         from.events.insert(from.events.end(), out.events.begin(), out.events.end());
         from.done.insert(from.done.end(), out.done.begin(), out.done.end());
