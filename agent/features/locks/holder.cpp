@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/assert.h"
+
 namespace muster::locks {
 
 namespace {
@@ -184,6 +186,20 @@ void Holder::release(TimePoint now) {
     phase_ = Phase::Releasing;
     due_ = now;
     release_deadline_ = now + std::max(ttl_, waiter_timeout);
+}
+
+void Holder::check() const {
+    MUSTER_ASSERT(hold_.id != 0);
+    MUSTER_ASSERT(phase_ != Phase::Held || (has_lease() && !options_.keep));
+    MUSTER_ASSERT(phase_ != Phase::Kept || (options_.keep && hold_.token != 0 && !keep_in_doubt_));
+    MUSTER_ASSERT(options_.keep || (!probing_ && !keep_in_doubt_));
+    MUSTER_ASSERT(phase_ != Phase::Releasing || release_deadline_ != never);
+    if (!has_lease())
+        return;
+    // The lease counts from before a request was sent (rule 1).
+    MUSTER_ASSERT(lease_end_ <= sent_at_ + ttl_);
+    // Each renewal names the grant, so that the next leader can accept it as a reclaim (rule 11).
+    MUSTER_ASSERT(hold_.token != 0 && std::chrono::milliseconds(hold_.ttl_ms) == ttl_);
 }
 
 }  // namespace muster::locks

@@ -88,6 +88,9 @@ public:
     // may then have a kept hold, which the next Holder with Options::keep takes over.
     bool keep_in_doubt() const { return keep_in_doubt_; }
 
+    // Asserts the invariants. Only tests call it. It assumes that no reply was forged.
+    void check() const;
+
 private:
     bool has_lease() const { return lease_end_ != TimePoint::min(); }
     void on_held(TimePoint now, const Reply& reply);

@@ -1,5 +1,9 @@
 #include "agent/features/locks/mirror.h"
 
+#include <set>
+
+#include "swim/base/assert.h"
+
 namespace muster::locks {
 
 namespace {
@@ -75,6 +79,29 @@ TableSnapshot Mirror::snapshot(TimePoint now, const Epoch& epoch) const {
         }
     }
     return TableSnapshot(epoch, number_, 0, table);
+}
+
+void Mirror::check() const {
+    // Changes count only on top of a complete snapshot (rule 15), which is installed at once.
+    MUSTER_ASSERT(number_ != 0 || (entries_.empty() && early_.empty()));
+    MUSTER_ASSERT(number_ >> 32U == epoch_.term && !incoming_.complete());
+    // A change waits only behind a gap.
+    for (const auto& [number, change] : early_)
+        MUSTER_ASSERT(number > number_ + 1 && number - number_ <= max_unacknowledged);
+    // The leader once had exactly this table, so its holders have distinct slots and tokens.
+    std::set<std::pair<BytesView, std::uint32_t>> slots;
+    std::set<Token> tokens;
+    std::size_t holders = 0;
+    for (const auto& [key, received] : entries_) {
+        const TableEntry& entry = received.entry;
+        MUSTER_ASSERT(key.first == entry.name && key.second == entry.id && entry.left_ms != 0);
+        if (entry.token != 0) {
+            ++holders;
+            slots.emplace(entry.name, entry.slot);
+            tokens.insert(entry.token);
+        }
+    }
+    MUSTER_ASSERT(slots.size() == holders && tokens.size() == holders);
 }
 
 }  // namespace muster::locks

@@ -28,6 +28,9 @@ public:
     // Returns the mirror of `epoch`, which has no pages if this voter lacks it.
     TableSnapshot snapshot(TimePoint now, const Epoch& epoch) const;
 
+    // Asserts the invariants. Only tests call it. It assumes that no message was forged.
+    void check() const;
+
 private:
     struct Received {
         TableEntry entry;

@@ -7,6 +7,7 @@
 #include "agent/core/election/timing.h"
 #include "agent/features/locks/mirror.h"
 #include "agent/features/locks/mirror_fetch.h"
+#include "swim/base/assert.h"
 
 namespace muster::locks {
 
@@ -235,6 +236,20 @@ void MirrorFeed::send_changes(TimePoint now, Follower& follower) {
 TableEntry MirrorFeed::entry_for(TimePoint now, const Bytes& name, const Client& client) const {
     const std::uint32_t lease_ms = election::promise_ms(client.ttl_ms, drift_ppm_);
     return client.to_table_entry(now, name, client.token != 0 ? lease_ms : mirrored_waiter_ms);
+}
+
+void MirrorFeed::check() const {
+    const ChangeNumber last = table_.last_change();
+    MUSTER_ASSERT(mirrored_ <= last && log_base_ + log_.size() <= last);
+    for (const Follower& follower : followers_) {
+        const Progress& progress = follower.progress;
+        MUSTER_ASSERT(progress.acknowledged <= progress.sent && progress.sent <= last);
+    }
+    MUSTER_ASSERT(!mark_ || *mark_ == (Mark{epoch_.term, epoch_.index, voters_}));
+    // An epoch runs for as long as the next leader may inherit its mark (M3).
+    for (const Extension* version : replicated_.versions())
+        if (version->mark && version->mark->term == epoch_.term)
+            MUSTER_ASSERT(version->mark == mark_);
 }
 
 }  // namespace muster::locks

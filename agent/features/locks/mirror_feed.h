@@ -34,6 +34,7 @@ public:
     // Returns true if the next proposal has the mark of a running epoch.
     bool wants_mark() const { return mark_ && replicated_.wanted().mark == mark_; }
     void describe(TimePoint now, Stats& stats) const;
+    void check() const;  // see Server::check()
 
 private:
     // How far one run of a voter has got in one epoch.

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "swim/base/assert.h"
 #include "swim/base/lookup.h"
 
 namespace muster::locks {
@@ -121,6 +122,18 @@ bool Replicated::on_committed(election::Key key) {
     in_flight_.reset();
     committed_ = proposed_;
     return true;
+}
+
+void Replicated::check() const {
+    MUSTER_ASSERT(has_changes_ == (wanted_ != proposed_));
+    MUSTER_ASSERT(in_flight_ || committed_ == proposed_);
+    // Every other version was once the wanted one. No slot is kept twice in it.
+    std::vector<std::pair<BytesView, std::uint32_t>> slots;
+    slots.reserve(wanted_.kept.size());
+    for (const KeptHold& hold : wanted_.kept)
+        slots.emplace_back(hold.name, hold.slot);
+    std::sort(slots.begin(), slots.end());
+    MUSTER_ASSERT(std::adjacent_find(slots.begin(), slots.end()) == slots.end());
 }
 
 }  // namespace muster::locks

@@ -57,6 +57,8 @@ public:
     // Reports the key of the newest committed record. Returns true if it commits a proposal.
     bool on_committed(election::Key key);
 
+    void check() const;  // see Server::check()
+
 private:
     Extension committed_;
     Extension proposed_;

@@ -7,6 +7,7 @@
 #include "agent/core/election/once.h"
 #include "agent/core/election/short_name.h"
 #include "agent/core/election/timing.h"
+#include "swim/base/assert.h"
 
 namespace muster::locks {
 
@@ -307,6 +308,8 @@ Response Server::acquire(const Context& context, const Hold& request) {
 
 Response Server::grant(const Context& context, const Bytes& name, Client client,
                        const Occupancy& used) {
+    // A slot is free, and no lease of an earlier term can be valid (rules 7 and 10).
+    MUSTER_ASSERT(!used.slots.all() && !grace_.running(context.now, bucket_of(name)));
     table_.remove(name, client.id);
     client.token = next_number();
     client.slot = 0;
@@ -760,6 +763,57 @@ void Server::adopt_entry(TimePoint now, const TableEntry& entry) {
     } else {
         table_.add(entry.name, std::move(client));
     }
+}
+
+// ---- Invariants ----
+
+void Server::check() const {
+    table_.check();
+    replicated_.check();
+    feed_.check();
+    // An unused server sets no timer, so its entries would never expire.
+    MUSTER_ASSERT(in_use_ || table_.size() == 0);
+    // Places and tokens come from one counter (rule 6).
+    std::vector<Token> tokens;
+    for (const auto& [name, lock] : table_.all()) {
+        check_holders(name, lock.holders);
+        for (const Client& holder : lock.holders)
+            tokens.push_back(holder.token);
+        for (const Client& waiter : lock.waiters)
+            MUSTER_ASSERT(waiter.place <= last_number());
+    }
+    std::sort(tokens.begin(), tokens.end());
+    MUSTER_ASSERT(std::adjacent_find(tokens.begin(), tokens.end()) == tokens.end());
+    MUSTER_ASSERT(tokens.empty() || tokens.back() <= last_number());
+    for (const KeptHold& hold : replicated_.wanted().kept)
+        MUSTER_ASSERT(hold.token <= last_number());
+}
+
+void Server::check_holders(const Bytes& name, const std::vector<Client>& holders) const {
+    const std::size_t bucket = bucket_of(name);
+    bool has_new_grant = false;
+    std::uint32_t limit = max_limit;
+    for (const Client& holder : holders) {
+        limit = std::min(limit, holder.limit);
+        for (const Extension* version : replicated_.versions()) {
+            // The next leader waits for this lease, whichever version it inherits (rules 8 and 9).
+            MUSTER_ASSERT(1000U * version->covers[bucket] >= holder.ttl_ms);
+            // A lease shares its slot only with the kept hold that is replacing it (L12).
+            for (const KeptHold& hold : version->kept) {
+                MUSTER_ASSERT(hold.slot != holder.slot || hold.token == holder.token ||
+                              hold.name != name);
+            }
+        }
+        if (term_of(holder.token) != term_)
+            continue;
+        has_new_grant = true;
+        // It was granted after the grace period, and outlasts the client's lease (rules 10 and 5).
+        const std::chrono::milliseconds promise(election::promise_ms(holder.ttl_ms, drift_ppm_));
+        MUSTER_ASSERT(holder.since && !grace_.running(*holder.since, bucket));
+        MUSTER_ASSERT(holder.expires >= *holder.since + promise);
+    }
+    // Stale reclaims may exceed the limit, but nothing is granted beside them (rule 7).
+    MUSTER_ASSERT(!has_new_grant || holders.size() <= limit);
 }
 
 }  // namespace muster::locks

@@ -111,6 +111,9 @@ public:
 
     // Fills in the fields of `stats` that describe the leader's table.
     void describe(TimePoint now, Stats& stats) const;
+    // Asserts the invariants of the whole state. Only tests call it, between inputs. It assumes
+    // that no message was forged.
+    void check() const;
 
 private:
     // The slots of one lock that are held or kept, and the smallest limit among their holders.
@@ -154,6 +157,7 @@ private:
     void notify(TimePoint now, const Bytes& name);
     void notify_all(TimePoint now);
     Token next_number();
+    void check_holders(const Bytes& name, const std::vector<Client>& holders) const;
     Token last_number() const { return (term_ << 32U) + issued_; }
 
     Server(TimePoint now, const election::Record& record, const StoredExtension& stored,

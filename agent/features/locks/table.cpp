@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "swim/base/assert.h"
+
 namespace muster::locks {
 
 void RecentIds::add(Id id) {
@@ -61,6 +63,7 @@ Client* Table::with_token(BytesView name, Token token) {
 }
 
 Client& Table::add(const Bytes& name, Client client) {
+    MUSTER_ASSERT(client.token == 0 || in_slot(name, client.slot) == nullptr);
     next_expiry_ = std::min(next_expiry(), client.expires);
     ++size_;
     touch(name, client);
@@ -125,6 +128,37 @@ void Table::record(Change change) {
         ++last_change_;
     }
     changes_.back() = std::move(change);
+}
+
+void Table::check() const {
+    std::size_t entries = 0;
+    std::vector<Id> ids;
+    for (const auto& [name, lock] : locks_) {
+        ids.clear();
+        const Client* previous = nullptr;
+        for (const Client& holder : lock.holders) {
+            // The order is strict, so each holder has a slot of its own.
+            MUSTER_ASSERT(previous == nullptr || previous->slot < holder.slot);
+            MUSTER_ASSERT(holder.token != 0 && holder.slot < max_limit);
+            previous = &holder;
+        }
+        previous = nullptr;
+        for (const Client& waiter : lock.waiters) {
+            MUSTER_ASSERT(previous == nullptr || previous->place <= waiter.place);
+            MUSTER_ASSERT(waiter.token == 0);
+            previous = &waiter;
+        }
+        for (const std::vector<Client>* clients : {&lock.holders, &lock.waiters}) {
+            for (const Client& client : *clients) {
+                MUSTER_ASSERT(client.expires >= next_expiry_ && client.change <= last_change_);
+                ids.push_back(client.id);
+            }
+        }
+        std::sort(ids.begin(), ids.end());
+        MUSTER_ASSERT(!ids.empty() && std::adjacent_find(ids.begin(), ids.end()) == ids.end());
+        entries += ids.size();
+    }
+    MUSTER_ASSERT(entries == size_);
 }
 
 }  // namespace muster::locks

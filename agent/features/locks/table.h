@@ -94,6 +94,8 @@ public:
     // Returns the changes since the previous call. The last one has the number last_change().
     std::vector<Change> take_changes() { return std::exchange(changes_, {}); }
 
+    void check() const;  // see Server::check()
+
 private:
     void record(Change change);
 

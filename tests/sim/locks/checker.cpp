@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/core/election/election.h"
+#include "agent/features/locks/driver/lock_driver.h"
 #include "agent/features/locks/extension.h"
 
 namespace muster::sim {
@@ -135,6 +136,8 @@ void LockChecker::observe(HostId host, const Effects& effects) {
         complain(world_.name(host) + " reported a loss without one: " + effects.losses.front());
     if (host >= agents_.voters())
         return;
+    world_.node(host).election()->check(world_.local_time(host));
+    world_.node(host).feature<LockDriver>().check();
     if (const auto& lease = world_.node(host).election()->lease())
         committed_ = std::max(committed_, lease->committed);
     if (effects.election_write)

@@ -41,6 +41,7 @@ void LockClient::crash() {
 }
 
 void LockClient::schedule() {
+    holder_.check();
     const std::uint64_t step = ++step_;
     const TimePoint due = holder_.next_request_at(world_.local_time(host_));
     if (due == never)

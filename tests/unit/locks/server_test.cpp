@@ -46,6 +46,7 @@ struct Leader {
     }
     Response ask(const Body& request, const Bytes& member = "m") {
         server->serve({now, record, clocks, {member}, 1, drained.contains(member)}, request);
+        server->check();
         return std::get<Response>(out.back().body);
     }
     // Repeats the request after a commit.

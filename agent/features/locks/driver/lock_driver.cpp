@@ -11,6 +11,7 @@
 #include "agent/features/locks/mirror_fetch.h"
 #include "agent/features/locks/relay.h"
 #include "agent/features/locks/server.h"
+#include "swim/base/assert.h"
 
 namespace muster {
 
@@ -445,6 +446,18 @@ locks::Stats LockDriver::stats(TimePoint now) const {
         result.record_bytes = election::greatest_size(record);
     }
     return result;
+}
+
+void LockDriver::check() const {
+    MUSTER_ASSERT(outgoing_.empty() && replies_.empty());
+    // The server runs exactly while this node serves as the leader, and in that term (L10).
+    const election::Election* state = election_.election();
+    MUSTER_ASSERT((server_ ? server_->term() : 0) == (state != nullptr ? serving_term(*state) : 0));
+    MUSTER_ASSERT(server_ || !fetch_);
+    if (server_)
+        server_->check();
+    if (mirror_)
+        mirror_->check();
 }
 
 }  // namespace muster

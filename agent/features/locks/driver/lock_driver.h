@@ -40,6 +40,7 @@ public:
     // Follows the election, runs the timers and emits all output.
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override;
+    void check() const override;
 
 private:
     bool has_quorum_mode() const;
