@@ -17,9 +17,8 @@ namespace {
 // Calls `visit` for each row of a query on the table, if that exists.
 template <class Visit>
 bool query_call_log(Database& db, const char* sql, Visit visit) {
-    Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'call_log'");
-    if (!table.step())
-        return !table.failed();
+    if (const auto exists = has_table(db, "call_log"); exists != true)
+        return exists.has_value();
     Statement row(db.get(), sql);
     while (row.step())
         visit(row);

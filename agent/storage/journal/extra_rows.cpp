@@ -3,14 +3,10 @@
 namespace muster::journal {
 
 bool ExtraRows::read(BytesView member, Bytes& extras) {
-    if (!has_table_.has_value()) {
-        store::Statement table(db_, "SELECT 1 FROM sqlite_schema WHERE name = 'extra_instances'");
-        has_table_ = table.step();
-        if (table.failed())
-            return false;
-    }
-    if (!*has_table_)
-        return true;
+    if (!has_table_.has_value())
+        has_table_ = store::has_table(db_, "extra_instances");
+    if (has_table_ != true)
+        return has_table_.has_value();
     store::Statement row(db_, "SELECT instances FROM extra_instances WHERE member = ?1");
     if (row.bind(1, member).step())
         extras = row.bytes(0);

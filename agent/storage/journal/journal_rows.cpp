@@ -278,16 +278,16 @@ std::optional<DbFault> read_counters(Database& db, Counters& counters) {
     counters.id = row.bytes(2);
     // The table exists only after the id was changed. It is outside the versioned schema so that
     // older releases can still read the journal.
-    Statement has_names(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'named'");
-    if (has_names.step()) {
+    const std::optional<bool> has_names = has_table(db, "named");
+    if (!has_names.has_value())
+        return db.fault();
+    if (*has_names) {
         Statement named(db.get(), "SELECT next FROM named WHERE id = 1");
         if (named.step())
             counters.id_first_seq = from_column(named.number(0));
         if (named.failed())
             return db.fault();
     }
-    if (has_names.failed())
-        return db.fault();
     return read_hook_counts(db, counters.hook_counts) ? std::nullopt : std::optional(db.fault());
 }
 

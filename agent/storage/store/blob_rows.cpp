@@ -27,11 +27,10 @@ constexpr BlobTable blob_tables[] = {
     {"host_addresses", "addresses", &Snapshot::host_addresses},
     {"awaited_settings", "state", &Snapshot::awaited_settings},
 };
-constexpr char find_blob_table[] = "SELECT 1 FROM sqlite_schema WHERE name = '{0}'";
 
 bool read_blob(Database& db, const BlobTable& table, std::uint32_t incarnation, Bytes& value) {
-    if (Statement found(db.get(), table.sql(find_blob_table).c_str()); !found.step())
-        return !found.failed();
+    if (const auto exists = has_table(db, table.name); exists != true)
+        return exists.has_value();
     Statement row(db.get(), table.sql("SELECT {1} FROM {0} WHERE incarnation = ?1").c_str());
     if (row.bind(1, incarnation).step())
         value = row.bytes(0);
@@ -41,8 +40,8 @@ bool read_blob(Database& db, const BlobTable& table, std::uint32_t incarnation, 
 bool write_blob(Database& db, const BlobTable& table, std::uint32_t incarnation,
                 const Bytes& value) {
     if (value.empty()) {
-        if (Statement found(db.get(), table.sql(find_blob_table).c_str()); !found.step())
-            return !found.failed();
+        if (const auto exists = has_table(db, table.name); exists != true)
+            return exists.has_value();
         return db.run(table.sql("DELETE FROM {0} WHERE id = 1").c_str());
     }
     const std::string create = table.sql(

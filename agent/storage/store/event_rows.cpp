@@ -48,9 +48,8 @@ std::optional<cluster::SavedEvents> decode_seen_events(BytesView data) {
 }  // namespace
 
 bool read_seen_events(Database& db, Snapshot& snapshot) {
-    Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'seen_events'");
-    if (!table.step())
-        return !table.failed();
+    if (const auto exists = has_table(db, "seen_events"); exists != true)
+        return exists.has_value();
     Statement row(db.get(), "SELECT data FROM seen_events WHERE event_time = ?1");
     if (row.bind(1, static_cast<std::int64_t>(snapshot.clocks.event)).step())
         snapshot.events = decode_seen_events(row.bytes(0));

@@ -5,9 +5,8 @@
 namespace muster::store {
 
 bool read_last_term(Database& db, Snapshot& snapshot) {
-    Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'last_term'");
-    if (!table.step())
-        return !table.failed();
+    if (const auto exists = has_table(db, "last_term"); exists != true)
+        return exists.has_value();
     Statement row(db.get(), "SELECT cluster, term FROM last_term");
     if (row.step()) {
         snapshot.last_term = {static_cast<election::ClusterId>(row.number(0)),

@@ -3,9 +3,8 @@
 namespace muster::store {
 
 bool read_majority(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
-    Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'majority'");
-    if (!table.step())
-        return !table.failed();
+    if (const auto exists = has_table(db, "majority"); exists != true)
+        return exists.has_value();
     Statement row(db.get(), "SELECT settled_before FROM majority");
     std::int64_t time = 0;
     if (row.step() && !__builtin_sub_overflow(row.number(0), wall_offset, &time))

@@ -7,9 +7,8 @@
 namespace muster::store {
 
 bool read_registrations(Database& db, Snapshot& snapshot) {
-    Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'registrations'");
-    if (!table.step())
-        return !table.failed();
+    if (const auto exists = has_table(db, "registrations"); exists != true)
+        return exists.has_value();
     Statement row(db.get(), "SELECT json FROM registrations LIMIT ?1");
     row.bind(1, static_cast<std::int64_t>(services::max_instances));
     snapshot.registrations.emplace();

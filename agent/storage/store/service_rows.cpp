@@ -107,9 +107,8 @@ void apply_override(services::SavedState& state, BytesView field, BytesView key,
 // Ignores the details if an older version, which does not update them, has written the checks.
 bool read_details(Database& db, const Snapshot& snapshot,
                   std::map<std::int64_t, SavedInstance>& records, services::SavedState& state) {
-    Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'service_details'");
-    if (!table.step())
-        return !table.failed();
+    if (const auto exists = has_table(db, "service_details"); exists != true)
+        return exists.has_value();
     Statement row(db.get(), "SELECT record, field, key, value FROM service_details ORDER BY rowid");
     if (!row.step() || row.bytes(3) != std::to_string(snapshot.incarnation))
         return !row.failed();
@@ -180,11 +179,9 @@ bool write_checks(Database& db, const std::vector<SavedInstance>& instances) {
 }  // namespace
 
 bool read_services(Database& db, Snapshot& snapshot) {
-    Statement tables(db.get(),
-                     "SELECT count(*) FROM sqlite_schema"
-                     " WHERE name IN ('service_state', 'service_checks')");
-    if (!tables.step() || tables.number(0) != 2)
-        return !tables.failed();
+    for (const char* const table : {"service_state", "service_checks"})
+        if (const auto exists = has_table(db, table); exists != true)
+            return exists.has_value();
     Statement row(db.get(),
                   "SELECT boot_id, counter, stopped_at FROM service_state WHERE incarnation = ?1");
     if (!row.bind(1, snapshot.incarnation).step())

@@ -232,6 +232,13 @@ DbFault Database::fault() const {
     return fault;
 }
 
+std::optional<bool> has_table(const Database& db, BytesView name) {
+    // Parameters are bound as blobs, which equal no text.
+    Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = CAST(?1 AS TEXT)");
+    const bool exists = table.bind(1, name).step();
+    return table.failed() ? std::nullopt : std::optional(exists);
+}
+
 std::optional<DbFault> read_version(const Database& db, std::int64_t max_version,
                                     std::int64_t& version) {
     Statement statement(db.get(), "PRAGMA user_version");

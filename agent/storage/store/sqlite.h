@@ -125,6 +125,10 @@ private:
     bool open_;
 };
 
+// Returns true if the table exists, or nullopt if the query fails. Tables outside the versioned
+// schema are created on first use.
+std::optional<bool> has_table(const Database& db, BytesView name);
+
 // Reads the schema version (0 for an empty file). Fails with Kind::Newer if it is above
 // `max_version`.
 std::optional<DbFault> read_version(const Database& db, std::int64_t max_version,
