@@ -77,8 +77,8 @@ void Gossip::tick(TimePoint now, Output& out) {
 //
 // Each round continues in the member list where the last one stopped, and the prober shuffles that
 // list. The few copies of an update therefore reach different members. With memberlist's
-// independent random choice (docs/protocol/memberlist.md section 9.3), twice as many updates miss a
-// member (58 instead of 29 in 2,000, with 5 to 50 members).
+// independent random choice (docs/protocol/memberlist.md section 9.3), some copies go to the same
+// member, so more updates miss another.
 void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
     const auto is_recipient = [&](const Member& member) {
         if (member.name == config_.name)
