@@ -1,5 +1,5 @@
 // A beacon is a query without responses that one agent broadcasts periodically. It lets every agent
-// measure its gossip lag (docs/monitor.md, "Gossip lag").
+// measure its gossip lag (docs/internals/detection.md, "Measuring agreement").
 //
 // The sender is not elected. An eligible agent starts sending when it has received no other agent's
 // beacon for a while, so another takes over if the sender disappears. That timeout differs between

@@ -1,4 +1,4 @@
-// The command that runs another command on other members (docs/api.md, "Commands on other
+// The command that runs another command on other members (docs/internals/api.md, "Commands on other
 // members").
 #pragma once
 
