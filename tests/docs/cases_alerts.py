@@ -9,9 +9,9 @@ ALL_ALIVE = "muster wait --members 3 --timeout 1s"
 QUEUES_EMPTY = "muster hooks status --json | jq -se 'all(.waiting == 0 and .running == 0)'"
 
 
-def install_alerts(hosts, has_local_relay=True):
-    """Without a local relay, the receivers can be reached only while the host has a network."""
-    needs_network = "" if has_local_relay else "ip route get 10.0.0.254 > /dev/null || exit"
+def install_alerts(hosts):
+    """The receivers accept alerts even from a host that is cut off, unless it has the file /run/unplugged."""
+    needs_network = "test ! -e /run/unplugged || exit"
     hosts.must("n1", "touch /mnt/mail /mnt/pages")
     for name in hosts.names:
         hosts.begin(name, "python3 /mnt/mail_server.py /mnt/mail")
@@ -54,11 +54,13 @@ def a_late_switch_raises_no_alert_and_a_crash_raises_one(hosts):
 
 @scene("place 3 invited")
 def a_host_whose_cable_is_pulled_reports_no_healthy_peer(hosts):
-    install_alerts(hosts, has_local_relay=False)
-    hosts.must("n3", "ip link set eth0 down")
-    hosts.until("n3", "muster hooks status --json | jq -se 'all(.failed >= 4)'", 90)
+    install_alerts(hosts)
+    hosts.must("n3", "touch /run/unplugged")
+    hosts.perform("cut n3")
+    hosts.until("n3", "muster hooks status --json | jq -se 'all(.failed >= 1 and .waiting == 2)'", 90)
     hosts.until("n1", "test -s /mnt/pages -a -s /mnt/mail")
-    hosts.must("n3", "ip link set eth0 up; ip route replace default via 10.0.0.254")
+    hosts.must("n3", "rm /run/unplugged")
+    hosts.perform("heal")
     for name in hosts.names:
         hosts.until(name, ALL_ALIVE)
     check_alerts(hosts, hosts.names, ["n3"])
