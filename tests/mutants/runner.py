@@ -30,7 +30,8 @@ def run_case(program: Path, case: str) -> str | None:
     failure = re.search(r"^.+: FAILED:", result.stdout, re.MULTILINE)
     if result.returncode == 0 or not failure:
         raise Broken(f'{program.name} gave no result for "{case}" (status {result.returncode}):\n{result.stdout}')
-    return result.stdout[failure.start():]
+    assertion = re.search(r"internal error: assertion .* failed \((\S+)\);", result.stdout)
+    return (f"assertion at {assertion[1]}, in " if assertion else "") + result.stdout[failure.start():]
 
 
 class Checker:
