@@ -183,7 +183,7 @@ def detection_fast(kind, scale):
 
 def quiet(fleet):
     """Until all that was told has been told as often as it is: each piece of news is measured alone."""
-    time.sleep(3)
+    time.sleep(3 if len(fleet.agents) > 10 else 1.5)
     fleet.look()
 
 
