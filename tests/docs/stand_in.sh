@@ -31,7 +31,9 @@ start() {
 }
 
 reload() {
-    MAINPID=$(cat "$pid_file") sh -c "$(sed -n 's,@bindir@,/usr/bin,g; s/^ExecReload=//p' "$unit")" >>"$log" 2>&1 && return
+    local command
+    command=$(sed -n 's,@bindir@,/usr/bin,g; s/[$][$]/$/g; s/^ExecReload=//p' "$unit")
+    MAINPID=$(cat "$pid_file") sh -c "$command" >>"$log" 2>&1 && return
     echo "Job for musterd.service failed: see journalctl -u musterd" >&2
     return 1
 }

@@ -116,17 +116,26 @@ def validate(host, _):
         host.run("mv", "/root/identity", IDENTITY)
 
 
-@case("an agent with another socket is reloaded, and a typo fails that reload too")
-def custom_socket(host, _):
-    api = 'api = "/run/muster/other.sock"\n'
+def check_reloads_with_socket(host, path, mistake, reason):
+    api = f'api = "{path}"\n'
     with configured(host, api):
         host.run("sh", "-c", "systemctl reload musterd && systemctl restart musterd")
     with configured(host, api + '[tag]\nzone = "b"\n'):
         host.run("systemctl", "reload", "musterd")
-        wait_until("the new tag", lambda: "zone=b" in host.run("muster", "--api=/run/muster/other.sock", "members"))
-    with configured(host, api + 'log_levl = "debug"\n'):
-        expect_rejection(host, "log_levl")
+        wait_until("the new tag", lambda: "zone=b" in host.run("muster", f"--api={path}", "members"))
+    with configured(host, api + mistake):
+        expect_rejection(host, reason)
     check(apply_change(host), "the agent does not return to the default socket")
+
+
+@case("an agent with another socket in /run/muster decides the result of a reload")
+def renamed_socket(host, _):
+    check_reloads_with_socket(host, "/run/muster/other.sock", 'node = "another"\n', "another")
+
+
+@case("an agent with a socket elsewhere is reloaded too, and a typo fails that reload")
+def moved_socket(host, _):
+    check_reloads_with_socket(host, "/var/lib/muster/other.sock", 'log_levl = "debug"\n', "log_levl")
 
 
 @case("the README's last commands ask for voters, and work once the host is one")
