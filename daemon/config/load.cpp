@@ -135,6 +135,7 @@ public:
         }
         warn_about_rpc_token();
         warn_about_discovery();
+        warn_about_unread_service_config();
         return std::move(out_);
     }
 
@@ -405,6 +406,16 @@ private:
                (out_.config_file == os::service_config_file ||
                 (agent.data_dir == os::service_data_dir &&
                  needs_identity(agent.data_dir, environment_)));
+    }
+
+    void warn_about_unread_service_config() {
+        if (out_.action == LoadedConfig::Action::Validate && out_.config_file.empty() &&
+            out_.settings.agent.data_dir == os::service_data_dir &&
+            environment_.has_file(os::service_config_file)) {
+            out_.warnings.push_back(
+                std::string("the service's configuration was not checked; add --config ") +
+                os::service_config_file);
+        }
     }
 
     // Returns an empty string if there is no identity to read.

@@ -25,6 +25,8 @@ struct FirstHost {
         };
         environment.host_name = "host";
         environment.is_root = is_root;
+        if (config.empty())
+            return muster::load({action}, environment);
         return muster::load({"--config", config, "--data-dir", os::service_data_dir, action},
                             environment);
     }
@@ -71,4 +73,11 @@ TEST_CASE_METHOD(FirstHost, "load: another user is warned that the identity was 
     const LoadedConfig loaded = load(os::service_config_file);
     CHECK(loaded.errors.empty());
     CHECK_THAT(loaded.warnings.at(0), Contains("the identity was not checked"));
+}
+
+TEST_CASE_METHOD(FirstHost, "load: root is warned if --validate leaves out the service's file") {
+    CHECK_THAT(load("").warnings.at(0), Contains("add --config /etc/muster/musterd.toml"));
+    CHECK(load(os::service_config_file).warnings.empty());
+    files.erase(os::service_config_file);
+    CHECK(load("").warnings.empty());
 }
