@@ -1063,8 +1063,8 @@ std::vector<Option> all_options() {
         {"swim", "confirm_suspicions", bool_field<&SwimConfig::confirm_suspicions>(),
          "Shorten the suspicion timeout as other members confirm the suspicion."},
         {"swim", "broadcast_at_once", bool_field<&SwimConfig::broadcast_at_once>(),
-         "Send new updates without waiting for the next gossip round. In a cluster of at most 64, "
-         "also send this host's own changes directly to each member while gossip is idle."},
+         "Send new updates without waiting for the next gossip round. In a small, quiet cluster, "
+         "also send this host's tags, drains, events and queries directly to each member."},
         {"swim", "exchange_floods", bool_field<&SwimConfig::exchange_floods>(),
          "Use push/pull and direct messages when gossip is overloaded."},
         {"swim", "accuse_first", bool_field<&SwimConfig::accuse_first>(),
