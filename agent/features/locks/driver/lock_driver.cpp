@@ -18,8 +18,9 @@ namespace muster {
 namespace {
 
 constexpr char locks_need_voters_error[] =
-    "locks and jobs need voters, and this cluster has none: set `voter = true` and `expect = 3` "
-    "(or --voter --expect 3) on three hosts, or `expect = 1` on a single one, and restart musterd";
+    "locks and jobs need voters, and this cluster has none: set `voter = true` and `expect = 3` on "
+    "three hosts (`expect = 1` on a single one) and restart their agents, or start musterd with "
+    "`--voter --expect N`";
 constexpr char locks_need_election_error[] =
     "locks and jobs need voters, but this agent does not use them: set election.mode to \"auto\" "
     "and restart musterd";
