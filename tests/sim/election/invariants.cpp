@@ -141,6 +141,9 @@ void Invariants::check_overlap() {
 // I5
 void Invariants::check_holder(HostId host, const Runner& runner) {
     History& history = clusters_[runner.cluster];
+    // While leases overlap, the former leader still hands out its own, lower token.
+    if (overlap_allowed_ && runner.term < history.greatest_token)
+        return;
     if (runner.term < history.greatest_token ||
         (runner.term == history.greatest_token && host != history.token_host)) {
         complain("I5", world_[host].name + " was given token " + std::to_string(runner.term) +
