@@ -137,6 +137,11 @@ def reboot_waits_for_voters(world, cleanup):
     check(not holders(host, "reboot"), "the stopped unit keeps its slot")
 
     start_and_wait()
+    host.run("systemctl", "kill", "--signal=KILL", "rolling-reboot")
+    expect_end(host, "rolling-reboot", "failed")
+    check(not holders(host, "reboot"), "the killed unit keeps its slot")
+
+    start_and_wait()
     world.m3.run("systemctl", "start", "musterd")
     wait_until("the reboot", lambda: host.nspawn.poll() is not None, TIMEOUT)
     check(holders(world.m1, "reboot") == ["m2"], "the rebooting host does not keep its slot")
@@ -158,6 +163,19 @@ def reboot_without_a_slot(world, cleanup):
     host.run("systemctl", "start", "rolling-reboot")
     expect_end(host, "rolling-reboot", "failed")
     wait_for_log(host, "rolling-reboot", "held by m2 (kept)")
+
+
+@case("a rolling reboot keeps its slot if `systemctl reboot` fails")
+def reboot_that_fails(world, cleanup):
+    host = world.m1
+    set_up_reboots(host, cleanup)
+    cleanup.callback(host.run, "muster", "unlock", "reboot")
+    host.write("/usr/local/bin/systemctl", "#!/bin/sh\necho the reboot is inhibited\nexit 1\n", 0o755)
+    cleanup.callback(host.path("/usr/local/bin/systemctl").unlink)
+    host.run("systemctl", "start", "rolling-reboot")
+    wait_for_log(host, "rolling-reboot", "the reboot is inhibited")
+    expect_end(host, "rolling-reboot", "failed")
+    check(holders(host, "reboot") == ["m1"], "the unit has released its slot, although a reboot may be under way")
 
 
 # ---- The virtual IP address ----
