@@ -201,7 +201,7 @@ def the_output_of_a_failing_hook_leaves_its_host_only_if_the_hook_shares_it(run:
     for flags in ("--all",), ("--all", "--json"), (f"--member={second.name}",), (f"--member={second.name}", "--json"):
         check_equal(details_in(succeeds(first, "doctor", *flags).stdout),
                     ["exit code 7", "exit code 8", "made-up-reason"], f"what another host sees with {flags}")
-    check_equal(details_in(answer(second, "/v1/doctor").body.decode()), ["exit code 7", "exit code 8"],
+    check_equal(details_in(answer(second, "/v1/doctor?notes=true").body.decode()), ["exit code 7", "exit code 8"],
                 "what http_addr shows")
     check_equal(len(details_in(succeeds(second, "doctor", "--json").stdout)), 4, "what the hook's own host sees")
 
@@ -213,6 +213,7 @@ def the_json_of_doctor_has_the_notes_and_the_absent_hosts(run: Run) -> None:
     admin = form_enrolled(agents)
     wait_for_clean_report(agents)
     check_equal(first.json("doctor"), {"findings": []}, "the report without notes")
+    check_equal(answer(first, "/v1/doctor?notes=true").json, {"findings": [], "notes": []}, "HTTP without notes")
     check_equal(list(first.json("doctor", "--all")), ["findings", "members"], "the keys without absent hosts")
 
     succeeds(second, "drain", "on")
@@ -222,7 +223,10 @@ def the_json_of_doctor_has_the_notes_and_the_absent_hosts(run: Run) -> None:
         wait_for_note(agent, "absent invited hosts: unused")
     notes = [line.removeprefix("note: ") for line in succeeds(first, "doctor").stdout.splitlines()[1:]]
     check_equal(first.json("doctor"), {"findings": [], "notes": notes}, "the JSON of one agent")
-    check_equal(json.loads(answer(first, "/v1/doctor").body), {"findings": [], "notes": notes}, "/v1/doctor")
+    wait_until(lambda: answer(first, "/v1/doctor?notes=true").json == {"findings": [], "notes": notes}, 10,
+               "the notes over HTTP, whose responses are cached for a second")
+    for path in "/v1/doctor", "/v1/doctor?notes=false":
+        check_equal(answer(first, path).json, {"findings": []}, f"{path}, which has only the released keys")
     report = first.json("doctor", "--all")
     check_equal([(host["name"], host["status"]) for host in report["absent"]], [("unused", None)], "the absent hosts")
     check_equal([member["notes"] for member in report["members"]], [[n for n in notes if "drained" in n]] * 2,

@@ -145,7 +145,9 @@ paths:
         default: {$ref: "#/components/responses/Refused"}
   /v1/doctor:
     get:
-      summary: List the findings and notes of `muster doctor`, without evidence or the output of hooks
+      summary: List the findings of `muster doctor`, without their evidence
+      parameters:
+        - {name: notes, in: query, description: "Also return the notes, without the output of hooks", schema: {type: boolean}}
       responses:
         "200": {description: Findings, content: {application/json: {schema: {$ref: "#/components/schemas/Findings"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -325,7 +327,7 @@ components:
             type: object
             required: [finding, remedy]
             properties: {finding: {type: string}, remedy: {type: string}}
-        notes: {type: array, items: {type: string}, description: "Absent if there are none"}
+        notes: {type: array, items: {type: string}, description: "Only with `notes=true`"}
       additionalProperties: false
     Locks:
       type: object

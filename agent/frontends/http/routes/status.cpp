@@ -10,9 +10,14 @@ constexpr Duration doctor_ttl = std::chrono::seconds(1);
 // After this long an agent counts as started even if it has not joined. Its seeds may be gone.
 constexpr Duration startup_timeout = std::chrono::minutes(1);
 
+struct DoctorRequest {
+    // Only on request, because the released OpenAPI files forbid further keys in the response.
+    std::optional<bool> notes;
+};
+
 // Omits the evidence. It quotes the output of checks, which may hold a password, and these routes
 // have no authentication. The agent has left the hooks' output out of the notes.
-std::string public_findings_json(const api::DoctorReply& reply) {
+std::string public_findings_json(const api::DoctorReply& reply, const DoctorRequest& request) {
     return api::json_object([&](format::JsonEncoder& json) {
         json.key("findings");
         json.begin_list(reply.findings.size());
@@ -23,8 +28,8 @@ std::string public_findings_json(const api::DoctorReply& reply) {
             json.end_map();
         }
         json.end_list();
-        if (const std::vector<std::string> notes = api::shown_notes(reply); !notes.empty())
-            api::json_field(json, "notes", notes);
+        if (request.notes.value_or(false))
+            api::json_field(json, "notes", api::shown_notes(reply));
     });
 }
 
@@ -52,10 +57,11 @@ Response health_response(std::string_view problem) {
     return make_response(std::string(problem) + "\n", unavailable, plain_text);
 }
 
-void serve_doctor(Routes& routes, api::NoBody, const Done& done) {
-    const auto respond = [done](const Routes::Cached& cached) {
-        done(cached ? make_response(public_findings_json((*cached)->as<api::DoctorReply>()))
-                    : failure_response(commands::doctor, cached.error()));
+void serve_doctor(Routes& routes, DoctorRequest request, const Done& done) {
+    const auto respond = [request, done](const Routes::Cached& cached) {
+        done(cached
+                 ? make_response(public_findings_json((*cached)->as<api::DoctorReply>(), request))
+                 : failure_response(commands::doctor, cached.error()));
     };
     routes.get(respond, routes.connections().current, commands::doctor, {}, doctor_ttl);
 }
@@ -112,7 +118,7 @@ Routes::Handler health_check(Routes& routes, Judge judge) {
 void add_status_routes(Routes& routes) {
     routes.add_current("/v1/info", commands::stats);
     routes.add_current("/v1/leader", commands::leader);
-    routes.add<api::NoBody>("/v1/doctor", {}, serve_doctor);
+    routes.add<DoctorRequest>("/v1/doctor", {param("notes", &DoctorRequest::notes)}, serve_doctor);
     const auto counter = std::make_shared<ServiceCounter>();
     routes.add<api::NoBody>("/metrics", {}, std::bind_front(serve_metrics, counter));
     // Live ignores the cluster's state, which a restart would not fix.
