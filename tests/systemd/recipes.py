@@ -141,6 +141,13 @@ def reboot_waits_for_voters(world, cleanup):
     expect_end(host, "rolling-reboot", "failed")
     check(not holders(host, "reboot"), "the killed unit keeps its slot")
 
+    install(host, "locks/rolling-reboot.service", replace={"unlock reboot ||": "unlock reboot --wait 1s ||"})
+    start_and_wait()
+    host.run("systemctl", "stop", "musterd")
+    expect_end(host, "rolling-reboot", "failed")
+    wait_for_log(host, "rolling-reboot", "This host may still keep its slot")
+    host.run("systemctl", "start", "musterd")
+
     start_and_wait()
     world.m3.run("systemctl", "start", "musterd")
     wait_until("the reboot", lambda: host.nspawn.poll() is not None, TIMEOUT)
