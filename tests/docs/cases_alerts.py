@@ -81,3 +81,21 @@ def a_clean_stop_raises_no_alert(hosts):
     hosts.perform("stop n3")
     hosts.until("n1", "muster hooks status --json | jq -se 'all(.done >= 1)'")
     check_alerts(hosts, ["n1", "n2"], [])
+
+
+@scene("place 2 invited")
+def a_silent_relay_ends_the_attempt_and_the_retry_delivers(hosts):
+    """Uses the real curl. Without a timeout of its own, it would keep connecting until the agent kills the hook."""
+    hosts.begin("n1", "python3 /mnt/mail_server.py /mnt/mail")
+    hosts.until("n1", "ss -ltn | grep 127.0.0.1:25")
+    hosts.must("n1", "nft 'add table ip relay; add chain ip relay input { type filter hook input priority 0; }; "
+                     "add rule ip relay input tcp dport 25 drop'")
+    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("hooks.md", "Send one mail for the cluster"))
+    hosts.must("n1", "muster reload")
+    hosts.perform("kill n2")
+    hosts.until("n1", "muster hooks status --json | jq -e '.failed >= 1'", 150)
+    check_equal(hosts.must("n1", "muster hooks status --json | jq .last_status"), "28\n", "curl's code for a timeout")
+    hosts.must("n1", "test ! -e /mnt/mail; nft delete table ip relay")
+    hosts.until("n1", QUEUES_EMPTY, 90)
+    check_equal(hosts.must("n1", "grep -E '^(n. at|Reported by)' /mnt/mail"),
+                "n2 at 10.0.0.2:7946\nReported by: n1\n", "the mail")
