@@ -288,3 +288,22 @@ def the_kubernetes_pod_has_the_fields_that_the_restricted_level_requires(_):
     required = {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}, "allowPrivilegeEscalation": False,
                 "capabilities": {"drop": ["ALL"]}}
     check(required.items() <= context.items(), f"the security context is {context}")
+
+
+@scene("place 3 invited voters")
+def a_rebooted_backend_is_in_use_before_it_releases_its_slot(hosts):
+    """Runs the unit's commands in order, with a health check in the place that the unit suggests."""
+    commands = "\n".join(re.findall(r"(?m)^#?ExecStart(?:Pre)?=(.*)", example("locks/rolling-reboot-unlock.service")))
+    health_check = "curl -fsS -o /dev/null 10.0.0.2:8080"
+    commands = commands.replace("/usr/bin/systemctl is-active nginx.service", health_check)
+    hosts.write("n2", "/etc/muster/conf.d/web.toml", '[[provide]]\nname = "web"\nport = 8080\n')
+    hosts.must("n2", "muster lock reboot --keep -- true; systemctl restart musterd")
+    hosts.until("n1", "muster services web | grep 'n2 .* down'")
+    check_equal(hosts.run("n2", commands)[0], 7, "the exit code while the server is down")
+    hosts.until("n1", "muster locks reboot | grep n2")
+
+    hosts.begin("n2", "python3 -m http.server --bind 10.0.0.2 8080")
+    hosts.until("n2", health_check)
+    hosts.must("n2", commands)
+    hosts.must("n1", "muster wait --service web --member n2 --timeout 0s")
+    hosts.must("n3", "muster lock reboot --keep --wait 50s -- true")

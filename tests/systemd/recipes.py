@@ -154,6 +154,10 @@ def reboot_waits_for_voters(world, cleanup):
     check(holders(world.m1, "reboot") == ["m2"], "the rebooting host does not keep its slot")
     boot_again(host)
     wait_until("the slot is released after the boot", lambda: not holders(world.m1, "reboot"), TIMEOUT)
+    # A slow machine can only lengthen the time between the unit's start and that of `muster unlock`.
+    started, unlocked = (int(host.show("rolling-reboot-unlock", f"{event}TimestampMonotonic"))
+                         for event in ("InactiveExit", "ExecMainStart"))
+    check(unlocked - started > 5_000_000, "the slot is released before a default check and a proxy's reload can finish")
 
 
 @case("a rolling reboot fails if another host keeps the slot, and does nothing if no reboot is required")
