@@ -160,7 +160,8 @@ def the_http_socket_describes_its_commands_as_they_reply(run):
     file.write_bytes(description.body)
     requests = {"lock-hold": renewal, "pick": {"Name": "web"}, "ring-owners": {"Keys": ["a"]}, "event": {"Name": "e"},
                 "ring-diff": {"With": "new"}, "explain": {"Member": agent.name}, "hooks-test": {"Hook": "h"},
-                "get-coordinate": {"Node": agent.name}, "services": {"Local": True}}
+                "get-coordinate": {"Node": agent.name}, "services": {"Local": True},
+                "drain": {"On": False, "For": 5}}  # So short a duration adds a Warning to the reply.
     names = [path.rpartition("/")[2] for path in description.json["paths"]]
     check({*requests, "leave"} <= set(names) and "watch" not in names, f"the commands: {names}")
     replies = []

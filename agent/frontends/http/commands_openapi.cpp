@@ -2,6 +2,9 @@
 // that need no escaping, so it is assembled as text.
 #include "agent/frontends/http/commands_openapi.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace muster::http {
 
 namespace {
@@ -74,8 +77,14 @@ std::string record_schema(const SchemaFields& fields, std::string properties) {
 std::string reply_schema(const api::FieldType& type) {
     if (type.kind != api::FieldType::Kind::Record)
         return value_schema(type, 0);
-    return record_schema(type.members(), R"("Seq":{"type":"integer"},"Error":{"type":"string"},)"
-                                         R"("Code":{"type":"string"})");
+    const SchemaFields fields = type.members();
+    std::string common =
+        R"("Seq":{"type":"integer"},"Error":{"type":"string"},"Code":{"type":"string"})";
+    // command_response() can add a warning about the request. Some tables already have that key.
+    const auto is_warning = [](const auto& field) { return field.key == "Warning"; };
+    if (std::none_of(fields.begin(), fields.end(), is_warning))
+        add_json_object(common, "Warning", R"("type":"string")");
+    return record_schema(fields, std::move(common));
 }
 
 std::string json_content(const std::string& schema) {
