@@ -17,6 +17,8 @@ def as_json_schema(node):
     if not isinstance(node, dict):
         return node
     made = {key: as_json_schema(value) for key, value in node.items() if key != "nullable"}
+    if node.get("type") == "object":
+        made.setdefault("additionalProperties", False)
     if node.get("nullable") is True and isinstance(made.get("type"), str):
         made["type"] = [made["type"], "null"]
     return made

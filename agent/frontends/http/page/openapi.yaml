@@ -187,9 +187,9 @@ paths:
     get:
       summary: Stream changes as server-sent events
       description: >-
-        Each event has the change's event name, the change as its data, and the id `JOURNAL:SEQ`. Send
-        `Last-Event-ID` to resume after that change. Expired changes are reported as a `gap` event. A stream
-        that has no event to send gets an `id` without data.
+        Each event has the change's event name, a `Change` as its data, and the id `JOURNAL:SEQ`. Send
+        `Last-Event-ID` to resume after that change. Expired changes are reported as a `gap` event whose data is an
+        `ExpiredChanges`. A stream that has no event to send gets an `id` without data.
       parameters:
         - {name: from, in: query, description: "Number of the first change; 0 is the oldest; defaults to new changes only", schema: {type: integer, minimum: 0}}
         - {name: "on", in: query, description: "Event filter, as in a hook's `on`: member-failed, user:deploy", schema: {type: string}}
@@ -209,9 +209,9 @@ components:
     Error:
       type: object
       required: [error]
-      properties: {error: {type: string}}
-      additionalProperties: false
+      properties: {error: {type: string}, error_base64: {type: string}}
     Tags: {type: object, additionalProperties: {type: string}}
+    Base64Pairs: {type: object, additionalProperties: {type: string}, description: "The pairs that are not UTF-8, with key and value in base64"}
     Fingerprint: {type: string, pattern: "^[0-9a-f]{16}$"}
     Member:
       type: object
@@ -223,7 +223,7 @@ components:
         port: {type: integer}
         status: {type: string, enum: [alive, suspect, leaving, left, failed]}
         tags: {$ref: "#/components/schemas/Tags"}
-        tags_base64: {type: object}
+        tags_base64: {$ref: "#/components/schemas/Base64Pairs"}
         incarnation: {type: integer}
         since: {type: string, format: date-time}
         held_out:
@@ -231,21 +231,17 @@ components:
           nullable: true
           required: [until]
           properties: {until: {type: string, nullable: true}}
-          additionalProperties: false
         drained: {type: boolean}
         protocol:
           type: object
           required: [min, max, version]
           properties: {min: {type: integer}, max: {type: integer}, version: {type: integer}}
-          additionalProperties: false
-      additionalProperties: false
     Members:
       type: object
       required: [index, members]
       properties:
         index: {type: integer}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
-      additionalProperties: false
     Instance:
       type: object
       required: [service, id, member, addr, port, weight, healthy, reason, suspect]
@@ -258,18 +254,18 @@ components:
         port: {type: integer}
         weight: {type: integer, minimum: 0, maximum: 100}
         healthy: {type: boolean}
-        reason: {type: string, nullable: true, enum: [held-out, failed, leaving, drained, down, zero-weight, unresolved, no-port, null], description: "Why the instance is unhealthy"}
+        reason: {type: string, nullable: true, enum: [held-out, failed, leaving, drained, down, zero-weight, unresolved, no-port, unreachable, null], description: "Why the instance is unhealthy"}
         suspect: {type: boolean}
         tags: {type: object, nullable: true, additionalProperties: {type: string}, description: "Null only in `/v1/pick`"}
-        tags_base64: {type: object}
+        tags_base64: {$ref: "#/components/schemas/Base64Pairs"}
         check: {type: object, nullable: true, description: "Always null: only `muster services --local` shows checks"}
         instance_tags: {type: array, items: {type: string}}
         meta: {$ref: "#/components/schemas/Tags"}
+        meta_base64: {$ref: "#/components/schemas/Base64Pairs"}
         extra: {type: boolean, description: "Rings and picks by key ignore it"}
         undescribed: {type: boolean, description: "Its tags and meta have not arrived"}
         backup: {type: boolean, description: "It is healthy, but prefer_tag selects other instances"}
         reserve: {type: boolean, description: "It counts as healthy only if no other instance matches"}
-      additionalProperties: false
     Services:
       type: object
       required: [index, instances]
@@ -278,7 +274,6 @@ components:
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
         incomplete: {type: array, items: {type: string}, description: "Members whose instances may be missing"}
         doubted: {type: array, items: {type: string}, description: "Lost members that may only be cut off from this agent"}
-      additionalProperties: false
     Picks:
       type: object
       required: [instances]
@@ -286,7 +281,6 @@ components:
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
         ignored_extras: {type: integer, description: "Healthy extra instances that a pick by key did not consider"}
         incomplete: {type: boolean, description: "Some members' instances may be missing"}
-      additionalProperties: false
     Owners:
       type: object
       required: [ring, fingerprint, key, owners]
@@ -297,13 +291,13 @@ components:
         key_base64: {type: string}
         owners: {type: array, items: {type: string}}
         addresses: {type: array, items: {type: string}, description: "If requested: IP:PORT in a ring with a service, and else the IP"}
-      additionalProperties: false
     Hosts:
       type: object
       required: [enrolled, self, key, key_changes, hosts]
       properties:
         enrolled: {type: boolean, description: "False if this agent has no identity. It then lists no hosts."}
         self: {type: string}
+        self_base64: {type: string}
         key: {type: string, nullable: true, description: "The fingerprint of the gossip key"}
         key_changes: {type: integer}
         hosts:
@@ -313,7 +307,8 @@ components:
             required: [name, state, status, key, answered]
             properties:
               name: {type: string}
-              state: {enum: [current, changing, saving, behind, conflict, unknown, unlisted, evicted]}
+              name_base64: {type: string}
+              state: {type: string, enum: [current, changing, saving, behind, conflict, unknown, unlisted, evicted]}
               status: {type: string, nullable: true, description: "The member's status"}
               key: {type: string, nullable: true}
               answered: {type: boolean, description: "The host has answered this agent in the last 3 s"}
@@ -326,17 +321,20 @@ components:
           items:
             type: object
             required: [finding, remedy]
-            properties: {finding: {type: string}, remedy: {type: string}}
+            properties:
+              finding: {type: string}
+              finding_base64: {type: string}
+              remedy: {type: string}
+              remedy_base64: {type: string}
         notes: {type: array, items: {type: string}, description: "Only with `notes=true`"}
-      additionalProperties: false
     Locks:
       type: object
       required: [locks]
       properties:
         locks: {type: array, items: {$ref: "#/components/schemas/Lock"}, description: "Sorted by name"}
         reason: {type: string, description: "Why the cluster cannot have locks, and what to do"}
+        reason_base64: {type: string}
         code: {type: string, enum: [no-voters, locks-unsupported], description: "Present together with `reason`"}
-      additionalProperties: false
     Data:
       type: object
       required: [index, members, next]
@@ -356,9 +354,7 @@ components:
               status: {type: string}
               stale: {type: boolean, description: "The member's latest data has not arrived"}
               data: {type: object, additionalProperties: {type: string}}
-              data_base64: {type: object, additionalProperties: {type: string}, description: "The pairs that are not UTF-8, with key and value in base64"}
-            additionalProperties: false
-      additionalProperties: false
+              data_base64: {$ref: "#/components/schemas/Base64Pairs"}
     Jobs:
       type: object
       required: [jobs]
@@ -376,10 +372,9 @@ components:
               member_base64: {type: string}
               start: {type: string, format: date-time}
               end: {type: string, format: date-time}
-            additionalProperties: false
         reason: {type: string}
+        reason_base64: {type: string}
         code: {type: string, enum: [no-voters, locks-unsupported]}
-      additionalProperties: false
     Lock:
       type: object
       required: [name, limit, holders, waiters]
@@ -402,7 +397,6 @@ components:
               kept: {type: boolean}
               age_ms: {type: integer, nullable: true, description: "The time since the grant; null if the leader does not know it"}
               revoked: {type: boolean}
-            additionalProperties: false
         waiters:
           type: array
           description: The next in line first
@@ -414,8 +408,6 @@ components:
               member_base64: {type: string}
               place: {type: string, description: "A decimal number of up to 64 bits; lower places are served first"}
               age_ms: {type: integer, nullable: true, description: "The time since it began to wait"}
-            additionalProperties: false
-      additionalProperties: false
     TargetGroups:
       type: array
       items:
@@ -427,7 +419,6 @@ components:
             type: object
             required: [__meta_muster_service, __meta_muster_id, __meta_muster_member, __meta_muster_healthy]
             additionalProperties: {type: string}
-        additionalProperties: false
     Leader:
       type: object
       required: [mode, fenced, leader, addr, self, term, lease_ms, needed, reachable, voters, cluster_id, age_ms]
@@ -437,6 +428,7 @@ components:
         leader: {type: string, nullable: true}
         leader_base64: {type: string}
         reason: {type: string}
+        reason_base64: {type: string}
         addr: {type: string, nullable: true}
         self: {type: boolean}
         term: {type: integer, nullable: true}
@@ -449,11 +441,19 @@ components:
             type: object
             required: [name, reachable]
             properties: {name: {type: string}, name_base64: {type: string}, reachable: {type: boolean}}
-            additionalProperties: false
         cluster_id: {type: string, nullable: true}
         age_ms: {type: integer}
-        conflict: {type: array, items: {type: object}}
-      additionalProperties: false
+        conflict:
+          type: array
+          description: The leaders of other sets of voters in the same cluster, if there are any
+          items:
+            type: object
+            required: [cluster_id, leader, term]
+            properties:
+              cluster_id: {type: string}
+              leader: {type: string, nullable: true}
+              leader_base64: {type: string}
+              term: {type: integer}
     Coordinates:
       type: object
       required: [node, members]
@@ -474,8 +474,6 @@ components:
               error: {type: number}
               place_ms: {type: array, nullable: true, items: {type: number}, minItems: 2, maxItems: 2, description: "Position on a two-dimensional map: x and y"}
               rtt_ms: {type: number, nullable: true}
-            additionalProperties: false
-      additionalProperties: false
     Traces:
       type: object
       required: [traces]
@@ -501,9 +499,6 @@ components:
                     after_ms: {type: number, nullable: true, minimum: 0}
                     depth: {type: integer, minimum: 0}
                     sending: {type: integer, minimum: 1}
-                  additionalProperties: false
-            additionalProperties: false
-      additionalProperties: false
     Ring:
       type: object
       required: [ring, fingerprint, since, algorithm, vnodes, replicas, pending, pending_ms, held_out, moving, joining, leaving, members]
@@ -534,8 +529,6 @@ components:
               zone_base64: {type: string}
               share: {type: number, minimum: 0, maximum: 1}
               held_out: {type: boolean}
-            additionalProperties: false
-      additionalProperties: false
     RingStatus:
       type: object
       required: [ring, fingerprint, pending, pending_ms, agree, differ, silent]
@@ -559,11 +552,14 @@ components:
               held: {type: array, items: {type: string}}
               held_more: {type: integer}
               error: {type: string, nullable: true}
-            additionalProperties: false
+              error_base64: {type: string}
         silent: {type: array, items: {type: string}}
-      additionalProperties: false
     Change:
       type: object
+      description: >-
+        The optional keys depend on `event`. Member events are those whose name starts with `member-`. They also have
+        the member's `tags`, and `tags_before` if the tags changed. Leader events are leader-acquired, leader-lost,
+        new-leader, quorum-lost and quorum-regained.
       required: [seq, time, event, health]
       properties:
         seq: {type: integer}
@@ -575,24 +571,80 @@ components:
                  members-missing, members-back, service-up, service-down, lock-acquired, lock-released, lock-lost,
                  lock-kept, job-claimed, job-skipped, service-tags, kv-changed, unfenced-leader, host-readmitted]
         health: {type: integer}
+        member: {type: string, description: "Member, service and job events, conflict, start: the member's name"}
+        member_base64: {type: string}
+        from: {type: string, enum: [none, alive, suspect, left, failed], description: "Member events: the previous state"}
+        to: {type: string, enum: [none, alive, suspect, left, failed], description: "Member events: the new state"}
+        incarnation: {type: integer, format: int64, description: "Member events: the member's incarnation"}
+        addr: {type: string, description: "Member events: the member's IP address"}
+        port: {type: integer, description: "Member events: the member's gossip port"}
+        tags: {$ref: "#/components/schemas/Tags"}
+        tags_base64: {$ref: "#/components/schemas/Base64Pairs"}
+        tags_before: {$ref: "#/components/schemas/Tags"}
+        tags_before_base64: {$ref: "#/components/schemas/Base64Pairs"}
+        cause:
+          type: object
+          description: "Member events: how this agent learned of the change"
+          required: [kind, others]
+          properties:
+            kind: {type: string, description: "For example probe-failed, timed-out or restart"}
+            by: {type: string, description: "The member that reported it, if known"}
+            by_base64: {type: string}
+            others: {type: array, items: {type: string}, description: "The members that confirmed it"}
         new_leader: {type: string, description: "Member events without voters: the member that leads as a result"}
-        service: {type: string, description: "service-up, service-down: the service's name"}
-        id: {type: string, description: "service-up, service-down: the instance's ID, which may be empty"}
+        new_leader_base64: {type: string}
+        version: {type: string, description: "start: the agent's version"}
+        other: {type: string, description: "conflict: the address and port of the host that claims the member's name"}
+        name: {type: string, description: "user: the event's name"}
+        name_base64: {type: string}
+        payload: {type: string, nullable: true, description: "user: the payload, or null if it is empty"}
+        payload_base64: {type: string}
+        ltime: {type: integer, format: int64, description: "user: the event's Lamport time"}
+        leader: {type: string, description: "Leader events, unfenced-leader: the leader's name, which may be empty"}
+        leader_base64: {type: string}
+        term: {type: integer, format: int64, description: "Leader events: the term"}
+        alive: {type: integer, description: "members-missing, members-back: the number of reachable members"}
+        known: {type: integer, description: "members-missing, members-back: the number of known members"}
+        host: {type: string, description: "host-readmitted: the host's name"}
+        host_base64: {type: string}
+        keys: {type: array, items: {type: string}, description: "kv-changed: up to 32 settings whose values changed"}
+        hook: {type: string, description: "gap: the hook's name, if only that hook missed the events"}
+        lost: {type: integer, description: "gap: the number of lost events"}
+        service: {type: string, description: "Service events: the service's name"}
+        id: {type: string, description: "Service events: the instance's ID, which may be empty"}
         address: {type: string, description: "service-up, service-down: the instance's address and port"}
         drained: {type: boolean, description: "service-down: the instance or its member was drained"}
+        change: {type: string, description: "service-tags: the added and removed tags, such as `+primary -replica`"}
+        change_base64: {type: string}
         lock: {type: string, description: "Lock events: the lock's name"}
+        lock_base64: {type: string}
         token: {type: string, description: "Lock events: the fencing token, in decimal"}
         slot: {type: integer, description: "Lock events: the slot"}
         job: {type: string, description: "Job events: the job's name"}
+        job_base64: {type: string}
         period: {type: integer, description: "Job events: the period's start, in seconds since 1970"}
+        ring: {type: string, description: "ring-changed: the ring's name"}
+        before: {type: string, description: "ring-changed: the previous fingerprint"}
+        after: {type: string, description: "ring-changed: the new fingerprint"}
         removed: {type: array, items: {type: string}, description: "ring-changed: members that left the ring"}
         added: {type: array, items: {type: string}, description: "ring-changed: members that entered the ring"}
         updated: {type: array, items: {type: string}, description: "ring-changed: members whose weight or zone changed"}
-        omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name. lock-acquired: earlier holds that were not recorded."}
+        omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name. lock-acquired: earlier holds that were not recorded. kv-changed: changed settings beyond those in `keys`."}
         reason:
           type: string
           enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved, expired, unavailable, revoked, unlocked]
           description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable. Lock events: how the hold ended."
+    ExpiredChanges:
+      type: object
+      required: [gap]
+      properties:
+        gap:
+          type: object
+          description: The numbers of the changes that `/v1/watch` can no longer send
+          required: [from, to]
+          properties:
+            from: {type: integer}
+            to: {type: integer, nullable: true, description: "Null if the journal was replaced"}
     History:
       type: object
       required: [oldest, newest, next, more, changes]
@@ -602,7 +654,6 @@ components:
         next: {type: integer}
         more: {type: boolean}
         changes: {type: array, items: {$ref: "#/components/schemas/Change"}}
-      additionalProperties: false
     Story:
       type: object
       required: [member, status, since, sentences, evidence]
@@ -613,16 +664,50 @@ components:
         since: {type: string, format: date-time}
         sentences: {type: array, items: {type: string}}
         evidence: {type: array, items: {$ref: "#/components/schemas/Change"}}
-      additionalProperties: false
+    NumberSection: {type: object, additionalProperties: {type: integer, format: int64}}
+    TextSection: {type: object, additionalProperties: {type: string}}
+    MixedSection:
+      type: object
+      description: A value that reads as a decimal number is an integer, and any other value is a string.
+      additionalProperties: {oneOf: [{type: integer, format: int64}, {type: string}]}
     Info:
       type: object
       required: [node, version, index, members, rejected, health, warnings]
       properties:
         node: {type: string}
+        node_base64: {type: string}
         version: {type: string}
         index: {type: integer}
         members: {type: object, additionalProperties: {type: integer}}
         rejected: {type: object, additionalProperties: {type: integer}}
         health: {type: integer}
         warnings: {type: array, items: {type: string}}
-      additionalProperties: {type: object}
+        absent_hosts: {$ref: "#/components/schemas/MixedSection"}
+        address: {$ref: "#/components/schemas/TextSection"}
+        agent: {$ref: "#/components/schemas/TextSection"}
+        api: {$ref: "#/components/schemas/MixedSection"}
+        changes: {$ref: "#/components/schemas/NumberSection"}
+        data: {$ref: "#/components/schemas/NumberSection"}
+        event_handlers: {$ref: "#/components/schemas/TextSection"}
+        events: {$ref: "#/components/schemas/NumberSection"}
+        hosts: {$ref: "#/components/schemas/MixedSection"}
+        journal: {$ref: "#/components/schemas/MixedSection"}
+        kv: {$ref: "#/components/schemas/MixedSection"}
+        life: {$ref: "#/components/schemas/TextSection"}
+        locks: {$ref: "#/components/schemas/NumberSection"}
+        loop: {$ref: "#/components/schemas/NumberSection"}
+        messages: {$ref: "#/components/schemas/NumberSection"}
+        packets: {$ref: "#/components/schemas/NumberSection"}
+        probing: {$ref: "#/components/schemas/MixedSection"}
+        repair: {$ref: "#/components/schemas/NumberSection"}
+        ring_changes: {$ref: "#/components/schemas/NumberSection"}
+        ring_fingerprints: {$ref: "#/components/schemas/TextSection"}
+        ring_members: {$ref: "#/components/schemas/NumberSection"}
+        round_trips: {$ref: "#/components/schemas/NumberSection"}
+        runtime: {$ref: "#/components/schemas/MixedSection"}
+        serf: {$ref: "#/components/schemas/MixedSection"}
+        services: {$ref: "#/components/schemas/NumberSection"}
+        store: {$ref: "#/components/schemas/MixedSection"}
+        streams: {$ref: "#/components/schemas/NumberSection"}
+        tags: {$ref: "#/components/schemas/TextSection"}
+        view: {$ref: "#/components/schemas/TextSection"}
