@@ -17,7 +17,7 @@ from harness.release_list import read_releases
 ROOT = Path(__file__).resolve().parents[2]
 RELEASES = {release.version: release.commit for release in read_releases() if release.version != "0.1.0"}
 # No case reads these, and they have most of the files.
-UNUSED_FOLDERS = ("tests/compat", "tests/fuzz", "tests/mutants", "tests/unit")
+UNUSED_FOLDERS = ("tests/compat/data", "tests/compat/released", "tests/fuzz", "tests/mutants", "tests/unit")
 SKIP_EXIT_CODE = 77
 # CI may run as a user who does not own the clone.
 GIT = ("git", "-c", "safe.directory=*", "-C", str(ROOT))
