@@ -2,6 +2,8 @@
 import re
 import time
 
+import documents
+from harness.agents import ROOT
 from harness.waiting import check_equal, wait_until
 from recipes import block, scene
 
@@ -99,3 +101,28 @@ def a_silent_relay_ends_the_attempt_and_the_retry_delivers(hosts):
     hosts.until("n1", QUEUES_EMPTY, 90)
     check_equal(hosts.must("n1", "grep -E '^(n. at|Reported by)' /mnt/mail"),
                 "n2 at 10.0.0.2:7946\nReported by: n1\n", "the mail")
+
+
+@scene("place 3 invited voters")
+def the_man_pages_pager_reports_a_test_and_a_crash_but_no_clean_stop(hosts):
+    example = documents.scenes_of(ROOT, "docs/muster.toml.5")[0][0].steps[0].text
+    for name in hosts.names:
+        hosts.write(name, "/etc/muster/conf.d/page.toml", example[example.index("[[hook]]"):].replace("30s", "3s"))
+        hosts.write(name, "/usr/local/bin/page", '#!/bin/sh\necho "$1" >> /mnt/pages\n')
+        hosts.must(name, "chmod +x /usr/local/bin/page; muster reload")
+    hosts.perform("lead n1")
+    hosts.must("n1", "muster hooks test page; grep n1 /mnt/pages")
+    for verb, status in ("stop", "left"), ("start", "alive"):
+        hosts.perform(f"{verb} n2")
+        hosts.until("n1", f"muster wait --member n2={status} --timeout 1s && sleep 1 && {QUEUES_EMPTY}")
+    hosts.perform("kill n3")
+    hosts.until("n1", f"grep n3 /mnt/pages && {QUEUES_EMPTY}")
+    check_equal(hosts.must("n1", "cat /mnt/pages"), "n1\nn3\n", "the pages")
+    hosts.must("n1", "ln -sf /bin/false /usr/local/bin/page; ! muster hooks test page")
+
+
+@scene("place 3 invited")
+def a_test_raises_one_page_and_one_mail(hosts):
+    install_alerts(hosts)
+    hosts.must("n2", "muster hooks test page; muster hooks test mail")
+    check_alerts(hosts, ["n2"], ["n2"])
