@@ -12,7 +12,8 @@ import tempfile
 import time
 import traceback
 
-import cases_alerts  # noqa: F401 (registers its scenes)
+import cases_absent  # noqa: F401 (registers its scenes)
+import cases_alerts  # noqa: F401
 import cases_examples  # noqa: F401
 import cases_procedures  # noqa: F401
 import documents
