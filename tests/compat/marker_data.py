@@ -3,7 +3,7 @@
     MUSTERD=RELEASE/musterd MUSTER=RELEASE/muster PYTHONPATH=tests/interop \\
         python3 -B tests/compat/marker_data.py OUTPUT
 
-OUTPUT must not exist. data/77ef786f, data/d49eb274 and data/089bf901 were recorded from those commits and must never be
+OUTPUT must not exist. The folders that cases_marker_data.py names were recorded from those commits and must never be
 replaced. Their keys were made for the recording and protect nothing. The hosts have no voters, and were killed.
 
     alive-peer/      the usual leader, which was down for all events

@@ -44,6 +44,14 @@ def collect_status(voter: SingleVoter) -> None:
     voter.site.add_metrics("muster_(hosts|kv)_")
 
 
+def collect_notes(voter: SingleVoter) -> None:
+    """Needs an invited host that has never joined."""
+    voter.wait(lambda: any("notes" in report for report in voter.cli.read("doctor")), "the notes")
+    voter.wait(lambda: any("absent" in report for report in voter.cli.read("doctor --all")), "the absent host")
+    voter.site.get("/v1/doctor?notes=true")
+    voter.site.add_metrics("muster_host_absent")
+
+
 def collect_unfenced_leader(voter: SingleVoter) -> None:
     """Uses a second cluster, which has no voters."""
     config = (hook("hook", "unfenced-leader", run=[voter.recorder, "unfenced"])
@@ -64,6 +72,7 @@ def collect(run: Run, surface: Surface) -> None:
     collect_readmission(voter)
     collect_owners(voter)
     collect_status(voter)
+    collect_notes(voter)
     collect_http_socket(surface, voter.a.socket)
     collect_lease(voter)
     collect_unfenced_leader(voter)

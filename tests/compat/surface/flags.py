@@ -134,7 +134,7 @@ MUSTER = {
              "--ring-agreed --ring=a", "--service=name.id", "--service=name --count=2", "--service=name --on=a",
              "--service=name --instance-tag=a"],
     "watch": ["-- true", "--on=all", "--from=0", "--cursor=cursor", "--name=a", "--timeout=1s", "--retries=1",
-              "--on-failure=stop|skip"],
+              "--on-failure=stop|skip", "--shutdown-grace=1s"],
 }
 MUSTERD = {
     "": ["", "--config=empty.toml", "--node=a", "--bind={ip}:7946", "--advertise={ip}:7946", "--join={ip} --join={ip}",
