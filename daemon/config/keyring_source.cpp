@@ -119,9 +119,13 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
 }  // namespace
 
 std::string credential_path(const Environment& environment, const char* name) {
-    const char* const directory = environment.variable("CREDENTIALS_DIRECTORY");
-    const std::string path = directory == nullptr ? "" : std::string(directory) + "/" + name;
-    return environment.has_file(path) ? path : "";
+    for (const char* const variable : {"CREDENTIALS_DIRECTORY", credential_copies_variable}) {
+        const char* const directory = environment.variable(variable);
+        std::string path = directory == nullptr ? "" : std::string(directory) + "/" + name;
+        if (environment.has_file(path))
+            return path;
+    }
+    return "";
 }
 
 bool needs_identity(const std::string& data_dir, const Environment& environment) {

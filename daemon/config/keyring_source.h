@@ -6,7 +6,7 @@
 //
 //     encrypt_key           this key, or DATA_DIR/keyring-FINGERPRINT once it has been rotated
 //     the keyring file      the `keyring` option, or else DATA_DIR/keyring, if it exists
-//     the credential        $CREDENTIALS_DIRECTORY/keyring, saved to the keyring file at startup
+//     the credential        see credential_path(); saved to the keyring file at startup
 //
 // Key changes on top of encrypt_key are saved under that key's fingerprint. They thus survive a
 // restart with the same configuration, and a different encrypt_key still takes effect.
@@ -23,7 +23,11 @@
 
 namespace muster {
 
-// Returns the path of a systemd credential, or an empty string if there is none.
+// Names the folder into which musterd.service copies the credentials that systemd did not pass.
+inline constexpr char credential_copies_variable[] = "MUSTER_CREDENTIAL_COPIES";
+
+// Returns the path of a systemd credential, or else of the unit's copy. Returns an empty string if
+// there is neither.
 std::string credential_path(const Environment& environment, const char* name);
 
 // Returns true if only an identity can provide the keys for this data directory. After `muster

@@ -230,7 +230,7 @@ private:
     }
 
     void warn_about_unknown_variables() {
-        std::vector<std::string> known{"MUSTER_CONFIG"};
+        std::vector<std::string> known{"MUSTER_CONFIG", credential_copies_variable};
         for (const Option& option : options_) {
             known.push_back(option.variable());
             known.push_back(option.alias_variable());

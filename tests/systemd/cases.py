@@ -11,6 +11,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import credentials
 import one_host
 import recipes
 import runtimes
@@ -319,7 +320,7 @@ shell = "{ id -un; env; touch /usr/here || echo refused; } >/var/lib/muster/insi
     same(said[0], "muster", "who it runs as")
     same(said[-1], "refused", "a write to /usr")
     check("MUSTER_USER_EVENT=inside" in said, f"it is not given its event: {said}")
-    for name in ("NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "CREDENTIALS_DIRECTORY"):
+    for name in ("NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "CREDENTIALS_DIRECTORY", "MUSTER_CREDENTIAL_COPIES"):
         check(not any(line.startswith(name + "=") for line in said), f"{name} is in its environment")
 
 
@@ -658,6 +659,7 @@ def enrolled(w):
         each.run("muster", "wait", "--members", "3", "--timeout", "30s")
 
 
+CASES += credentials.CASES
 case("the README's tour works after the install guide, also where the agent already runs")(tour.follow)
 case("a unit that is ordered after the agent reads the cluster's view despite a late link")(tour.start_behind_late_link)
 

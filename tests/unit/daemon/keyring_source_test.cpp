@@ -24,10 +24,13 @@ swim::Keyring ring_of(std::string_view fills) {
 struct Files {
     std::map<std::string, std::string> files;
     const char* credentials = nullptr;
+    const char* copies = nullptr;
 
     Environment environment() const {
         Environment all;
         all.variable = [this](const char* name) {
+            if (std::string_view(name) == credential_copies_variable)
+                return copies;
             return std::string_view(name) == "CREDENTIALS_DIRECTORY" ? credentials : nullptr;
         };
         all.exists = [this](const std::string& path) { return files.count(path) != 0; };
@@ -184,4 +187,17 @@ TEST_CASE("find_keys: seeding the keyring of a directory that had keys counts as
     CHECK(find_keys(settings, files.environment()));
     CHECK(settings.seeds_keyring);
     CHECK(settings.agent.keyring_was_lost == had_keys);
+}
+
+TEST_CASE("credential_path: takes the unit's copy of each file that systemd did not pass") {
+    Files host{{{"/passed/keyring", "a"}, {"/copies/keyring", "b"}, {"/copies/identity", ""}},
+               "/passed",
+               "/copies"};
+    CHECK(credential_path(host.environment(), "keyring") == "/passed/keyring");
+    CHECK(credential_path(host.environment(), "identity") == "/copies/identity");
+    CHECK(credential_path(host.environment(), "other").empty());
+    host.credentials = nullptr;
+    CHECK(credential_path(host.environment(), "keyring") == "/copies/keyring");
+    host.copies = nullptr;
+    CHECK(credential_path(host.environment(), "keyring").empty());
 }
