@@ -1,6 +1,9 @@
 # Checks the compiler, and defines muster_options, which has the flags of all our targets.
 include(CheckCXXSourceCompiles)
 
+if(CMAKE_SIZEOF_VOID_P LESS 8)
+    message(FATAL_ERROR "muster needs a 64-bit system, but ${CMAKE_CXX_COMPILER} builds 32-bit programs.")
+endif()
 set(oldest_GNU 12)
 set(oldest_Clang 14)
 if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")

@@ -2,9 +2,17 @@
 # A build folder keeps its first compiler, so installing clang later recompiles nothing.
 
 # clang uses the standard library of the newest g++, which may be incomplete or too new for it.
+# The system's fmt may be too old for it: clang 21 cannot compile fmt 10.1.1.
 function(muster_check_clang result program)
     set(source ${CMAKE_BINARY_DIR}/CMakeFiles/check_clang.cpp)
-    file(WRITE ${source} "#include <chrono>\nstatic_assert(__clang_major__ >= 14);\n")
+    file(WRITE ${source} [[
+#include <chrono>
+static_assert(__clang_major__ >= 14);
+#if __has_include(<fmt/format.h>)  // dependencies.cmake reports a missing library
+#define FMT_HEADER_ONLY
+#include <fmt/format.h>
+#endif
+]])
     execute_process(COMMAND ${program} -std=c++20 -fsyntax-only ${source}
         RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
     if(failed)

@@ -1,6 +1,9 @@
 """Tests of the build without a preset. They configure the project, but compile none of it."""
 import json
+import platform
 import shlex
+import shutil
+import unittest
 from pathlib import Path
 
 from .step import ROOT
@@ -28,6 +31,32 @@ class Batching(ProjectTest):
         self.assertNotIn(source, plain)
         self.assertIn(source, self.commands("-DMUSTER_UNITY=OFF"))
         self.assertEqual(plain, self.commands("--preset release"))
+
+
+class Compilers(ProjectTest):
+    def chooses_clang(self, fmt_header: str) -> bool:
+        self.write("include/fmt/format.h", fmt_header)
+        self.write("choose.cmake", 'include(daemon/toolchain/prefer_clang.cmake)\nmessage("${CMAKE_CXX_COMPILER}")\n')
+        status, output = self.bash("CPLUS_INCLUDE_PATH=$PWD/include cmake -DMUSTER_QUICK=ON -P choose.cmake")
+        self.assertEqual(status, 0, output)
+        return "clang++" in output
+
+    @unittest.skipUnless(shutil.which("clang++"), "needs clang")
+    def test_clang_is_not_chosen_if_it_cannot_compile_fmt(self) -> None:
+        self.assertFalse(self.chooses_clang("#ifdef FMT_HEADER_ONLY\n#error\n#endif\n"))
+
+    def test_clang_is_chosen_on_debian(self) -> None:
+        if self.bash("source tests/support/packages.sh && debian_version && command -v clang++")[0] != 0:
+            self.skipTest("needs Debian 12 or 13 with clang")
+        self.assertTrue(self.chooses_clang("#include_next <fmt/format.h>\n"))
+
+    @unittest.skipUnless(platform.machine() == "x86_64", "needs -m32")
+    def test_a_32_bit_build_is_refused(self) -> None:
+        # If CMake does not link its test programs, it needs no 32-bit libraries.
+        status, output = self.bash(f"cmake -G Ninja -S {shlex.quote(str(ROOT))} -B build -DCMAKE_CXX_FLAGS=-m32 "
+                                   "-DCMAKE_TRY_COMPILE_TARGET_TYPE=STATIC_LIBRARY")
+        self.assertNotEqual(status, 0)
+        self.assertIn("muster needs a 64-bit system", output)
 
 
 class InstallFolders(ProjectTest):
