@@ -14,5 +14,6 @@ add_library(muster_process STATIC
     reaper.cpp
     stop_recipients.cpp
     supervisor.cpp
+    termination.cpp
     unsignallable.cpp)
 target_link_libraries(muster_process PUBLIC muster_os muster_swim)

@@ -19,6 +19,7 @@
 #include "agent/platform/process/exit_watch.h"
 #include "agent/platform/process/program.h"
 #include "agent/platform/process/tail.h"
+#include "agent/platform/process/termination.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::process {
@@ -169,6 +170,7 @@ struct Child::Impl {
     os::Descriptor exit_watch;  // readable once the child has exited
     os::Descriptor output;
     Tail tail;
+    std::unique_ptr<Termination> termination;
     bool exited = false;
     bool reaped_elsewhere = false;  // reaped by other code, so the pid may have been reused
 };
@@ -184,9 +186,13 @@ Child::Impl::~Impl() {
     unreaped_children().reap();
     if (pid < 0 || reaped_elsewhere)
         return;
+    const bool was_terminated = termination != nullptr;
+    termination.reset();
     if (!exited) {
+        const std::vector<pid_t> others = was_terminated ? std::vector<pid_t>() : groups_below(pid);
         kill(-pid, SIGKILL);
         kill(pid, SIGKILL);  // the child may have moved to another group
+        terminate_groups(others);
     }
     pollfd gone{exit_watch.get(), POLLIN, 0};
     poll(&gone, 1, reap_timeout_ms);
@@ -306,8 +312,13 @@ void Child::signal(int number) const {
         kill(-impl_->pid, number);
 }
 
-bool Child::has_orphans() const {
-    return others_in_group(impl_->pid);
+void Child::terminate() {
+    if (!impl_->reaped_elsewhere && !impl_->termination)
+        impl_->termination = std::make_unique<Termination>(impl_->pid);
+}
+
+bool Child::is_terminating() const {
+    return impl_->termination && !impl_->termination->is_complete();
 }
 
 os::Descriptor Child::take_output() {

@@ -57,8 +57,9 @@ public:
     // command is invalid (for example, a NUL byte in an argument).
     // REQUIRES: SIGCHLD is not ignored. Otherwise the exit status is lost and reported as 255.
     static Result<Child> start(const Command& command);
-    // Kills the process group if the child has not exited, and waits up to 10 ms. A process that is
-    // stuck in the kernel is reaped when a later Child is started or destroyed.
+    // Kills the process group if the child has not exited, and waits up to 10 ms. Descendants in
+    // other groups then get SIGTERM, unless terminate() has sent it. A process that is stuck in the
+    // kernel is reaped when a later Child is started or destroyed.
     ~Child();
     Child(Child&& other) noexcept;
     Child& operator=(Child&& other) noexcept;
@@ -73,8 +74,12 @@ public:
     std::optional<ExitResult> process_events(Bytes* output = nullptr);
     // Signals the whole process group. Also reaches processes that remain after the child exits.
     void signal(int number) const;
-    // Returns true if other processes remain in the child's group. Scans every process in /proc.
-    bool has_orphans() const;
+    // Asks the child and its descendants to stop, also those in other groups. See termination.h.
+    // A second call has no effect.
+    void terminate();
+    // Returns true if processes that terminate() has asked to stop are still running. After
+    // terminate(), this scans every process in /proc.
+    bool is_terminating() const;
     // Returns the output pipe if other processes still hold it open. Call after the child has
     // exited. Once the pipe is closed, their next write raises SIGPIPE.
     os::Descriptor take_output();

@@ -64,6 +64,12 @@ char state_of(pid_t pid) {
     return name_end != std::string::npos && name_end + 2 < stat.size() ? stat[name_end + 2] : '\0';
 }
 
+bool is_muster(pid_t pid) {
+    std::string name;
+    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/comm"), name);
+    return name == "muster";
+}
+
 bool kernel_lists_children() {
     return access("/proc/thread-self/children", R_OK) == 0;
 }
@@ -146,10 +152,25 @@ std::vector<pid_t> own_descendants(const std::vector<pid_t>& excluded) {
     return kernel_lists_children() ? walk_children(excluded) : descendants_of(getpid(), excluded);
 }
 
-bool others_in_group(pid_t leader) {
+std::vector<pid_t> groups_below(pid_t leader) {
+    std::vector<pid_t> groups;
+    std::vector<pid_t> pids{leader};
+    for (std::size_t next = 0; next < pids.size(); ++next) {
+        const pid_t group = getpgid(pids[next]);
+        if (group > 1 && group != leader && group != getpgrp() && !is_in(group, groups))
+            groups.push_back(group);
+        if (is_muster(pids[next]))
+            continue;
+        const std::vector<pid_t> children = children_of(pids[next]);
+        pids.insert(pids.end(), children.begin(), children.end());
+    }
+    return groups;
+}
+
+bool has_live_process(const std::vector<pid_t>& groups) {
     bool found = false;
     for_each_process([&](pid_t pid) {
-        if (found || pid == leader || getpgid(pid) != leader)
+        if (found || !is_in(getpgid(pid), groups))
             return;
         const char state = state_of(pid);
         found = state != 'Z' && state != '\0';

@@ -31,7 +31,14 @@ std::vector<pid_t> own_descendants(const std::vector<pid_t>& excluded = {});
 // Sends `signal` to each process that descendants_of() returns, and returns their number.
 std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& excluded = {});
 
-// Returns true if the process group contains a live process other than its leader.
-bool others_in_group(pid_t leader);
+// Returns the process groups of the descendants of `leader`, except its own and the caller's. A
+// parent's group precedes those of its children.
+//
+// The search ends at a `muster` process, such as `muster lock`, which stops its command itself. The
+// command would otherwise get each signal twice, and the second one would interrupt its clean-up.
+std::vector<pid_t> groups_below(pid_t leader);
+
+// Returns true if any of the process groups contains a live process.
+bool has_live_process(const std::vector<pid_t>& groups);
 
 }  // namespace muster::process

@@ -97,8 +97,10 @@ void ProcessPool::on_readable(TimePoint now) {
         }
         if (!run.end)
             watch(id, run);
-        else if (!run.timed_out || run.killed || !run.child.has_orphans())
+        else if (run.killed || !run.child.is_terminating())
             finish(found);
+        else
+            run.recheck_at = now + recheck_delay;
     }
 }
 
@@ -116,9 +118,15 @@ void ProcessPool::finish(std::map<std::uint64_t, Run>::iterator run) {
 void ProcessPool::tick(TimePoint now) {
     orphan_pipes_.tick(now);
     std::vector<std::uint64_t> due;
-    for (const auto& [id, run] : running_)
+    for (auto& [id, run] : running_) {
+        if (now >= run.recheck_at) {
+            run.recheck_at = never;
+            if (!run.child.is_terminating())
+                run.deadline = now;
+        }
         if (now >= run.deadline)
             due.push_back(id);
+    }
     for (const std::uint64_t id : due) {
         // A `done` callback may call tick() again and finish other runs, so check each one afresh.
         const auto current = running_.find(id);
@@ -130,10 +138,10 @@ void ProcessPool::tick(TimePoint now) {
             continue;
         }
         run.killed = run.timed_out;
-        run.child.signal(run.killed ? SIGKILL : SIGTERM);
-        // A stopped process does not handle SIGTERM until it is continued.
-        if (!run.timed_out)
-            run.child.signal(SIGCONT);
+        if (run.killed)
+            run.child.signal(SIGKILL);
+        else
+            run.child.terminate();
         run.timed_out = true;
         run.deadline = now + grace_period;
     }
@@ -142,7 +150,7 @@ void ProcessPool::tick(TimePoint now) {
 TimePoint ProcessPool::next_deadline() const {
     TimePoint next = orphan_pipes_.next_deadline();
     for (const auto& [id, run] : running_)
-        next = std::min(next, run.deadline);
+        next = std::min({next, run.deadline, run.recheck_at});
     return next;
 }
 

@@ -43,14 +43,17 @@ public:
     Result<void> start(const Command& command, TimePoint now, Duration timeout, Done done,
                        Reader reader = {});
     void on_readable(TimePoint now);
-    // Sends SIGTERM to each process group that has timed out, and SIGKILL after the grace period.
-    // The whole group gets the grace period, even if its leader exits at once.
+    // Terminates each process that has timed out, and kills its group after the grace period. Its
+    // descendants get the grace period too, even if the process itself exits at once.
     void tick(TimePoint now);
     TimePoint next_deadline() const;
     std::size_t count() const { return running_.size(); }
 
     static constexpr Duration grace_period = std::chrono::seconds(2);
     static constexpr Duration linger_time = std::chrono::milliseconds(200);
+    // Most descendants exit just after the leader. Without a second look, each such timeout would
+    // be reported a whole grace period late.
+    static constexpr Duration recheck_delay = std::chrono::milliseconds(100);
 
 private:
     struct Run {
@@ -60,8 +63,9 @@ private:
         TimePoint deadline;
         bool timed_out = false;
         bool killed = false;
-        // Set when the leader has exited but the rest of its group has not.
+        // Set when the leader has exited but its terminated descendants have not.
         std::optional<ExitResult> end = {};
+        TimePoint recheck_at = never;  // when to look for those descendants once more
     };
     void finish(std::map<std::uint64_t, Run>::iterator run);
     void watch(std::uint64_t id, const Run& run) const;

@@ -25,6 +25,7 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
         return {.started = false, .result = Error{"cannot be started: " + child.error().text}};
     Clock::time_point deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout);
     bool terminating = false;
+    bool killed = false;
     bool timed_out = false;
     std::optional<process::ExitResult> end;
     for (;;) {
@@ -41,18 +42,19 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
             deadline = std::min(deadline, Clock::now() + shutdown_grace);
         if (!end)
             end = child->process_events();
-        // During termination, every process in the group gets the same grace period.
-        if (end && (!terminating || !child->has_orphans()))
+        // During termination, every process of the command gets the same grace period.
+        if (end && (killed || !child->is_terminating()))
             break;
         const bool is_late = Clock::now() >= deadline;
         if ((!signalled || begins_grace) && !is_late)
             continue;
         timed_out = timed_out || (is_late && !terminating);
-        const bool kills = std::exchange(terminating, true);
-        child->signal(kills ? SIGKILL : SIGTERM);
-        if (!kills)
-            child->signal(SIGCONT);  // a stopped process does not act on SIGTERM
-        if (end && kills)
+        killed = std::exchange(terminating, true);
+        if (killed)
+            child->signal(SIGKILL);
+        else
+            child->terminate();
+        if (end && killed)
             break;
         deadline = Clock::now() + grace;
     }

@@ -25,8 +25,8 @@ public:
     static constexpr auto grace = std::chrono::seconds(2);  // from SIGTERM to SIGKILL
 
     // Runs the command until it exits. After the timeout or a termination signal, sends SIGTERM to
-    // its group, and then SIGKILL after the grace period or another signal. The first signal leaves
-    // the command `shutdown_grace` to finish by itself.
+    // it and its descendants, and then SIGKILL to its group after the grace period or another
+    // signal. The first signal leaves the command `shutdown_grace` to finish by itself.
     Outcome run(const process::Command& command, Duration timeout, Duration shutdown_grace = {});
     // Waits until `descriptor` is readable, the deadline passes or a termination signal arrives.
     // `descriptor` may be -1.

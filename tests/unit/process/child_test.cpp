@@ -360,6 +360,45 @@ TEST_CASE("Child: SIGKILL kills a process group that ignores SIGTERM") {
     wait_until_gone(std::stoi(end.output));
 }
 
+// Returns the number that a process of the child prints once it is ready.
+pid_t printed_pid(Child& child) {
+    wait_for_output(child);
+    Bytes output;
+    REQUIRE_FALSE(child.process_events(&output));
+    return std::stoi(output);
+}
+
+TEST_CASE("Child: terminate and the destructor stop a descendant in another group") {
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const std::string wrapper = GENERATE("timeout 100", "setsid", "timeout 100 setsid");
+    std::optional<Child> child = started(shell(wrapper + " sh -c 'echo $$; exec sleep 100'; true"));
+    const pid_t step = printed_pid(*child);
+    CHECK_FALSE(child->is_terminating());
+    if (GENERATE(true, false)) {
+        kill(step, SIGSTOP);
+        child->terminate();
+        CHECK(ended(*child).status == 128 + SIGTERM);
+    } else {
+        child.reset();
+    }
+    wait_until_gone(step);
+}
+
+TEST_CASE("Child: termination lasts while another group runs, which gets no SIGKILL") {
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    Child child = started(shell("setsid sh -c 'trap \"\" TERM; echo $$; exec sleep 100'; true"));
+    const pid_t step = printed_pid(child);
+    child.terminate();
+    ended(child);
+    child.signal(SIGKILL);
+    CHECK(child.is_terminating());
+    kill(step, SIGUSR1);
+    int status = 0;
+    REQUIRE(waitpid(step, &status, 0) == step);
+    CHECK(WTERMSIG(status) == SIGUSR1);
+    CHECK_FALSE(child.is_terminating());
+}
+
 TEST_CASE("Child: a descendant with the output open does not delay exit and can be killed") {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     Child child = started(shell("sleep 1000 & echo $!; exit 4"));
