@@ -83,6 +83,11 @@ struct Flag {
         alias = other;
         return *this;
     }
+    // Lets an option with a single value be repeated. Each value replaces the one before.
+    Flag& last_wins() {
+        is_repeatable = true;
+        return *this;
+    }
     Flag& needs(std::string_view other);
     Flag& excludes(std::string_view other);
     Flag& check(Check rule);

@@ -83,3 +83,20 @@ def a_watch_without_a_shutdown_grace_does_not_wait_for_its_command(run):
     busy = BusyWatch(run, "--timeout=1h")
     busy.watch.process.terminate()
     busy.check_interruption()
+
+
+@case(needs="muster")
+def the_last_shutdown_grace_counts_and_other_options_cannot_be_repeated(run):
+    busy = BusyWatch(run, "--shutdown-grace=0s", "--shutdown-grace=1h")
+    busy.begin_grace()
+    busy.let_command_finish()
+    busy.check_end(BOTH_EVENTS[:2])
+    for option in "--timeout=1s", "--name=a", "--cursor=a", "--retries=1":
+        succeeds(busy.agent, "watch", option, option, "--", "true", code=2)
+
+
+@case(needs="muster")
+def the_last_shutdown_grace_counts_even_if_it_is_shorter(run):
+    busy = BusyWatch(run, "--shutdown-grace=1h", "--shutdown-grace=0s")
+    busy.watch.process.terminate()
+    busy.check_interruption()

@@ -163,6 +163,18 @@ def expect_one_reboot(host):
     check(events.read_text() == "next\n", f"after the reboot, the hook ran for {events.read_text().split()}")
 
 
+@case("MORE gives a root hook a longer shutdown grace than the unit's")
+def longer_grace(host, _):
+    host.write("/etc/muster/hooks.d/slow", "#!/bin/sh\ntouch /root/began\nsleep 8\ntouch /root/ended\n", 0o755)
+    host.write("/etc/muster/hooks.d/slow.env", 'ON=user:slow\nMORE="--shutdown-grace 30s"\n')
+    host.run("systemctl", "start", "musterd-hook@slow")
+    wait_until("the hook follows the events", host.path("/var/lib/muster-hooks/slow/cursor").exists)
+    host.run("muster", "event", "slow")
+    wait_until("the hook runs", host.path("/root/began").exists)
+    host.run("systemctl", "stop", "musterd-hook@slow")
+    check(host.path("/root/ended").exists(), "the stop has interrupted the hook")
+
+
 @case("the manual's reboot hook reboots the host once")
 def scheduled_reboot(host, _):
     shell(host, block("musterd-hook@reboot", "docs/hooks.md").replace("--on-active=10", "--on-active=1"))

@@ -58,6 +58,7 @@ struct WatchCommand final : Command {
         flags
             .option("--shutdown-grace", "DURATION", shutdown_grace,
                     "let the command finish for this long when the watch is stopped (default: 0s)")
+            .last_wins()  // musterd-hook@.service gives a value before the user's options
             .needs("CMD");
         flags
             .option("--on-failure", "stop|skip", on_failure,
@@ -508,7 +509,7 @@ void add_watch_command(CommandTable& table) {
          "need a hook. The watch exits with code 1 if no agent is running when it starts. "
          "SIGTERM, SIGINT and SIGHUP stop CMD as a timeout does, and the watch exits with "
          "code 0. With --shutdown-grace, a running CMD first gets that long to finish, unless a "
-         "second signal arrives.\n\n"
+         "second signal arrives. If this option is repeated, the last value counts.\n\n"
          "--name, --retries, --timeout, --shutdown-grace and --on-failure need CMD. The two "
          "durations may be at most 24h. Retries "
          "have a hook's delays and block all later events. The cursor is replaced "
