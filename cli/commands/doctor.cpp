@@ -133,6 +133,17 @@ std::string cluster_notes_text(const ClusterFindings& all) {
     return text;
 }
 
+bool is_failed_host(const Bytes& name, const ClusterFindings& all) {
+    return std::any_of(all.absent.begin(), all.absent.end(), [&](const api::AbsentHost& host) {
+        return host.name == name && host.status == "failed";
+    });
+}
+
+// When all hosts shut down, no member is left to receive the leave of the last one.
+constexpr char failed_host_remedy[] =
+    "start it, or run muster force-leave NAME if it is off on purpose; after a shutdown of all "
+    "hosts, the one that stopped last counts as failed until it returns";
+
 // The summary counts findings and not the members that report them, because a healthy member also
 // reports the cluster's problems, such as a missing voter.
 std::string cluster_findings_text(const ClusterFindings& all) {
@@ -161,6 +172,8 @@ std::string cluster_findings_text(const ClusterFindings& all) {
         add(each.member, each.findings);
         if (!each.answered) {
             rows.push_back({printable(each.member), "no answer: " + printable(each.error)});
+            if (is_failed_host(each.member, all))
+                rows.push_back({"", remedy_label("") + failed_host_remedy});
             silent.push_back(each.member);
         }
     }
