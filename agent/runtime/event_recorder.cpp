@@ -137,6 +137,11 @@ void EventRecorder::record(const MemberEvent& event, history::Change change) {
     bus_.publish_event(event);
 }
 
+void EventRecorder::log_inferred_failure(const history::Change& failure) {
+    log_.write(LogLevel::Warn, member_lines_.inferred_failure(failure.subject),
+               events::log_fields_of(failure));
+}
+
 void EventRecorder::record(const NameConflict& conflict) {
     history::Change change = history::change_of(conflict);
     const Bytes& self = driver_.node().name();

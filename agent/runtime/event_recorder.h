@@ -29,6 +29,8 @@ public:
     void record_start(const std::string& version);
     // Takes the member events of one input of the node.
     void record(const std::vector<MemberEvent>& member_events);
+    // Only logs, because the journal records this failure itself.
+    void log_inferred_failure(const history::Change& failure);
     // Records `unfenced-leader` if it is due. Call in each tick, and after a request.
     void record_leader();
     history::LeaderTracker& leader_tracker() { return leader_tracker_; }

@@ -121,6 +121,11 @@ std::string MemberLines::next(const MemberEvent& event, BytesView self) {
            " (known from this agent's previous run)";
 }
 
+std::string MemberLines::inferred_failure(const Bytes& name) {
+    failed_.insert(name);
+    return "member " + quote_name(name) + " failed: it has not answered since this agent started";
+}
+
 std::string describe(const NameConflict& conflict, BytesView self) {
     const std::string name = quote_name(conflict.name);
     if (conflict.name == self) {

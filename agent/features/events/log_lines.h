@@ -23,6 +23,8 @@ class MemberLines {
 public:
     // Returns the line for `event`. Call for every event, in order.
     std::string next(const MemberEvent& event, BytesView self);
+    // Returns the line for a member of the snapshot that was not reached in the start-up period.
+    std::string inferred_failure(const Bytes& name);
 
 private:
     std::set<Bytes> failed_;  // the members whose failure this run has reported

@@ -6,7 +6,7 @@
 // until none is left, or until the start-up period ends and the rest are recorded as failed.
 #pragma once
 
-#include <set>
+#include <vector>
 
 #include "agent/features/history/change.h"
 #include "agent/features/history/member_snapshot.h"
@@ -21,13 +21,15 @@ public:
 
     // Call with each change of this run, from its Kind::Start on, before member_rows().
     void observe(const Change& change);
+    // Returns the failures that a comparison with `current` records for these members.
+    std::vector<Change> failures(const MemberSnapshot& current) const;
     // Call when the history is compared with the whole member list.
-    void clear() { names_.clear(); }
-    bool empty() const { return names_.empty(); }
+    void clear() { members_.clear(); }
+    bool empty() const { return members_.empty(); }
 
 private:
     Bytes self_;
-    std::set<Bytes> names_;
+    MemberSnapshot members_;
 };
 
 }  // namespace muster::history

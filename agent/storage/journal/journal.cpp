@@ -213,6 +213,9 @@ std::shared_ptr<Journal::Write> Journal::make_write(TimePoint now) {
     if (const auto reconcile = std::exchange(reconcile_, std::nullopt)) {
         batch.full_view = Batch::FullView{get_members_(), Bytes(reconcile->cause), batch.wall_ns,
                                           batch.clock_ns, reconcile->notify_hooks};
+        if (on_inferred_failure_)
+            for (const history::Change& failure : unreached_.failures(batch.full_view->members))
+                on_inferred_failure_(failure);
         unreached_.clear();
     }
     // These go into the next batch, when the journal knows the members again.

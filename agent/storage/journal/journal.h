@@ -104,6 +104,11 @@ public:
     // Schedules a comparison of the journal's member list with the current one. After a restart,
     // this records the members that have not returned by `when` as gone.
     void reconcile_at(TimePoint when) { reconcile_at_ = when; }
+    // Sets the callback for each unreached member that a comparison records as failed. The node
+    // reports no event for such a member, because it has listed it as failed from the start.
+    void on_inferred_failure(std::function<void(const history::Change&)> failed) {
+        on_inferred_failure_ = std::move(failed);
+    }
     // Returns false while that comparison is pending and there are history::UnreachedMembers. A
     // write follows when it becomes true.
     bool has_view() const;
@@ -218,6 +223,7 @@ private:
     std::uint64_t bytes_ = 0;
     std::map<std::string, std::size_t> dead_letters_;  // by hook
     std::function<void(const history::AppendResult&)> put_;
+    std::function<void(const history::Change&)> on_inferred_failure_;
     std::shared_ptr<const history::HookRoutes> routes_;
     // For hooks added by a reload: when each was added, on the node's clock.
     std::map<std::string, std::int64_t> hook_added_at_;

@@ -54,6 +54,20 @@ TEST_CASE("member_rows: only a live member leaves before it is removed") {
     CHECK(member_rows(nullptr, reap).empty());
 }
 
+TEST_CASE("UnreachedMembers: infers a failure only for a live member without any news") {
+    const MemberEntry alive = recorded_as(MemberState::Alive);
+    const MemberEntry failed = recorded_as(MemberState::Failed);
+    UnreachedMembers unreached(
+        {{"lost", alive}, {"reported", alive}, {"forgotten", alive}, {"earlier", failed}});
+    unreached.observe(seen_at(Kind::MemberFailed, MemberState::Failed, "10.0.0.1", "reported"));
+    const MemberSnapshot current{{"lost", failed}, {"reported", failed}, {"earlier", failed}};
+    const std::vector<Change> failures = unreached.failures(current);
+    REQUIRE(failures.size() == 1);
+    CHECK(failures[0].subject == "lost");
+    unreached.clear();
+    CHECK(unreached.failures(current).empty());
+}
+
 TEST_CASE("UnreachedMembers: waits for news of each live member, or for this agent's leave") {
     UnreachedMembers unreached({{"n1", recorded_as(MemberState::Alive)},
                                 {"n2", recorded_as(MemberState::Suspect)},
