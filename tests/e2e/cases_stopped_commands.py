@@ -44,6 +44,15 @@ def a_hooks_timeout_stops_its_steps_in_other_groups_before_the_retry(run):
 
 
 @case(needs="muster")
+def a_hook_that_outlasts_sigterm_leaves_no_steps_in_other_groups_behind(run):
+    steps = Steps(run)
+    script = f"trap : TERM\n{steps.script}sleep 100"
+    run.cluster().add("muster", config=hook("deploy", "start", shell=script, timeout="3s", retries=1)).start()
+    steps.wait_for_runs(2)
+    steps.wait_for_end()
+
+
+@case(needs="muster")
 def a_watchs_timeout_and_its_stop_end_the_steps_in_other_groups(run):
     steps = Steps(run)
     agent = run.cluster().add("muster").start()

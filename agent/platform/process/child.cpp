@@ -186,14 +186,15 @@ Child::Impl::~Impl() {
     unreaped_children().reap();
     if (pid < 0 || reaped_elsewhere)
         return;
-    const bool was_terminated = termination != nullptr;
-    termination.reset();
     if (!exited) {
-        const std::vector<pid_t> others = was_terminated ? std::vector<pid_t>() : groups_below(pid);
+        const std::vector<pid_t> others = termination ? std::vector<pid_t>() : groups_below(pid);
         kill(-pid, SIGKILL);
         kill(pid, SIGKILL);  // the child may have moved to another group
         terminate_groups(others);
+        if (termination)
+            termination->on_leader_gone();
     }
+    termination.reset();
     pollfd gone{exit_watch.get(), POLLIN, 0};
     poll(&gone, 1, reap_timeout_ms);
     if (waitpid(pid, nullptr, WNOHANG) == 0)
@@ -303,6 +304,8 @@ std::optional<ExitResult> Child::process_events(Bytes* output) {
     if (impl_->output && ioctl(impl_->output.get(), FIONREAD, &left) == 0)
         impl_->read_output(static_cast<std::size_t>(left) + 1, output);  // + 1 to detect EOF
     impl_->exited = true;
+    if (impl_->termination)
+        impl_->termination->on_leader_gone();
     const std::uint64_t written = impl_->tail.written();
     return ExitResult{*status, impl_->tail.take(), written};
 }
@@ -313,11 +316,11 @@ void Child::signal(int number) const {
 }
 
 void Child::terminate() {
-    if (!impl_->reaped_elsewhere && !impl_->termination)
+    if (!impl_->exited && !impl_->termination)
         impl_->termination = std::make_unique<Termination>(impl_->pid);
 }
 
-bool Child::is_terminating() const {
+bool Child::is_terminating() {
     return impl_->termination && !impl_->termination->is_complete();
 }
 

@@ -58,8 +58,8 @@ public:
     // REQUIRES: SIGCHLD is not ignored. Otherwise the exit status is lost and reported as 255.
     static Result<Child> start(const Command& command);
     // Kills the process group if the child has not exited, and waits up to 10 ms. Descendants in
-    // other groups then get SIGTERM, unless terminate() has sent it. A process that is stuck in the
-    // kernel is reaped when a later Child is started or destroyed.
+    // other groups then get SIGTERM. A process that is stuck in the kernel is reaped when a later
+    // Child is started or destroyed.
     ~Child();
     Child(Child&& other) noexcept;
     Child& operator=(Child&& other) noexcept;
@@ -75,11 +75,10 @@ public:
     // Signals the whole process group. Also reaches processes that remain after the child exits.
     void signal(int number) const;
     // Asks the child and its descendants to stop, also those in other groups. See termination.h.
-    // A second call has no effect.
+    // Has no effect after an earlier call, or after process_events() has reported the exit.
     void terminate();
-    // Returns true if processes that terminate() has asked to stop are still running. After
-    // terminate(), this scans every process in /proc.
-    bool is_terminating() const;
+    // Returns true if processes that terminate() has asked to stop are still running.
+    bool is_terminating();
     // Returns the output pipe if other processes still hold it open. Call after the child has
     // exited. Once the pipe is closed, their next write raises SIGPIPE.
     os::Descriptor take_output();

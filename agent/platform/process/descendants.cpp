@@ -167,13 +167,16 @@ std::vector<pid_t> groups_below(pid_t leader) {
     return groups;
 }
 
-bool has_live_process(const std::vector<pid_t>& groups) {
-    bool found = false;
+bool is_running(pid_t pid) {
+    const char state = state_of(pid);
+    return state != 'Z' && state != '\0';
+}
+
+std::optional<pid_t> find_running_in(const std::vector<pid_t>& groups) {
+    std::optional<pid_t> found;
     for_each_process([&](pid_t pid) {
-        if (found || !is_in(getpgid(pid), groups))
-            return;
-        const char state = state_of(pid);
-        found = state != 'Z' && state != '\0';
+        if (!found && is_in(getpgid(pid), groups) && is_running(pid))
+            found = pid;
     });
     return found;
 }

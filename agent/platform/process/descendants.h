@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,7 +39,10 @@ std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>&
 // command would otherwise get each signal twice, and the second one would interrupt its clean-up.
 std::vector<pid_t> groups_below(pid_t leader);
 
-// Returns true if any of the process groups contains a live process.
-bool has_live_process(const std::vector<pid_t>& groups);
+// Returns true if the process exists and is not a zombie.
+bool is_running(pid_t pid);
+
+// Returns a running process that is in one of the process groups, if there is any.
+std::optional<pid_t> find_running_in(const std::vector<pid_t>& groups);
 
 }  // namespace muster::process

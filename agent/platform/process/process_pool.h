@@ -51,9 +51,8 @@ public:
 
     static constexpr Duration grace_period = std::chrono::seconds(2);
     static constexpr Duration linger_time = std::chrono::milliseconds(200);
-    // Most descendants exit just after the leader. Without a second look, each such timeout would
-    // be reported a whole grace period late.
-    static constexpr Duration recheck_delay = std::chrono::milliseconds(100);
+    // There is no notification when the descendants of a terminated process exit, so poll for that.
+    static constexpr Duration recheck_delay = std::chrono::milliseconds(50);
 
 private:
     struct Run {
@@ -62,10 +61,9 @@ private:
         Reader reader;
         TimePoint deadline;
         bool timed_out = false;
-        bool killed = false;
         // Set when the leader has exited but its terminated descendants have not.
         std::optional<ExitResult> end = {};
-        TimePoint recheck_at = never;  // when to look for those descendants once more
+        TimePoint recheck_at = never;  // when to look for those descendants again
     };
     void finish(std::map<std::uint64_t, Run>::iterator run);
     void watch(std::uint64_t id, const Run& run) const;

@@ -15,11 +15,11 @@ void terminate_groups(const std::vector<pid_t>& groups) {
     }
 }
 
-Termination::Termination(pid_t leader) {
+Termination::Termination(pid_t leader) : leader_(leader) {
     try {
-        thread_ = os::start_thread_without_signals([this, leader] { run(leader); });
+        thread_ = os::start_thread_without_signals([this] { run(); });
     } catch (const std::system_error&) {
-        run(leader);  // the command may have exhausted the process limit
+        run();  // the command may have exhausted the process limit
     }
 }
 
@@ -28,16 +28,24 @@ Termination::~Termination() {
         thread_.join();
 }
 
-bool Termination::is_complete() const {
-    return has_groups_ && !has_live_process(groups_);
+bool Termination::is_complete() {
+    if (awaited_ > 0 || (survivor_ && is_running(*survivor_)))
+        return false;
+    std::vector<pid_t> groups = other_groups_;
+    groups.push_back(leader_);
+    survivor_ = find_running_in(groups);
+    return !survivor_;
 }
 
-void Termination::run(pid_t leader) {
-    groups_ = groups_below(leader);
-    // The leader comes first, or a script would start its next step when the current one exits.
-    groups_.insert(groups_.begin(), leader);
-    has_groups_ = true;
-    terminate_groups(groups_);
+void Termination::run() {
+    other_groups_ = groups_below(leader_);
+    signal_others_when_ready();
+    terminate_groups({leader_});
+}
+
+void Termination::signal_others_when_ready() {
+    if (--awaited_ == 0)
+        terminate_groups(other_groups_);
 }
 
 }  // namespace muster::process

@@ -25,7 +25,6 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
         return {.started = false, .result = Error{"cannot be started: " + child.error().text}};
     Clock::time_point deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout);
     bool terminating = false;
-    bool killed = false;
     bool timed_out = false;
     std::optional<process::ExitResult> end;
     for (;;) {
@@ -43,18 +42,18 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
         if (!end)
             end = child->process_events();
         // During termination, every process of the command gets the same grace period.
-        if (end && (killed || !child->is_terminating()))
+        if (end && !child->is_terminating())
             break;
         const bool is_late = Clock::now() >= deadline;
         if ((!signalled || begins_grace) && !is_late)
             continue;
         timed_out = timed_out || (is_late && !terminating);
-        killed = std::exchange(terminating, true);
-        if (killed)
+        const bool kills = std::exchange(terminating, true);
+        if (kills)
             child->signal(SIGKILL);
         else
             child->terminate();
-        if (end && killed)
+        if (end && kills)
             break;
         deadline = Clock::now() + grace;
     }

@@ -384,6 +384,28 @@ TEST_CASE("Child: terminate and the destructor stop a descendant in another grou
     wait_until_gone(step);
 }
 
+TEST_CASE("Child: another group is left to the child's trap until the child is gone") {
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    std::optional<Child> child =
+        started(shell("trap 'sleep 0.2; echo $!; wait $!; exit $?' TERM; "
+                      "setsid sh -c 'echo $$; exec sleep 100' & wait"));
+    const pid_t step = printed_pid(*child);
+    child->terminate();
+    CHECK(printed_pid(*child) == step);
+    SECTION("the step ends without SIGTERM") {
+        kill(step, SIGUSR1);
+        CHECK(ended(*child).status == 128 + SIGUSR1);
+    }
+    SECTION("the child is killed") {
+        child->signal(SIGKILL);
+        ended(*child);
+    }
+    SECTION("the child is destroyed") {
+        child.reset();
+    }
+    wait_until_gone(step);
+}
+
 TEST_CASE("Child: termination lasts while another group runs, which gets no SIGKILL") {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     Child child = started(shell("setsid sh -c 'trap \"\" TERM; echo $$; exec sleep 100'; true"));

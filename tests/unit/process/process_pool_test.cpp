@@ -42,17 +42,19 @@ TEST_CASE("ProcessPool: a timeout waits for a step in another group, up to the g
     take_event();  // the shell's exit
     CHECK_FALSE(timed_out);
     CHECK(pool.next_deadline() == expiry + ProcessPool::recheck_delay);
+    pool.tick(pool.next_deadline());
+    CHECK_FALSE(timed_out);
 
-    SECTION("the step exits just after the shell") {
+    SECTION("the step exits during the grace period") {
         end_step();
+        CHECK(pool.next_deadline() == expiry + 2 * ProcessPool::recheck_delay);
         pool.tick(pool.next_deadline());
         CHECK(timed_out);
     }
     SECTION("the step keeps running") {
-        pool.tick(pool.next_deadline());
+        pool.tick(expiry + ProcessPool::grace_period - Duration(1));
         CHECK_FALSE(timed_out);
-        CHECK(pool.next_deadline() == expiry + ProcessPool::grace_period);
-        pool.tick(pool.next_deadline());
+        pool.tick(expiry + ProcessPool::grace_period);
         CHECK(timed_out);
         end_step();
     }
