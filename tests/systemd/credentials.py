@@ -195,6 +195,19 @@ def drop_ins(container, ordinary):
     expect_copies(ordinary)
 
 
+@case("drop-ins that replace the search path and the runtime directory keep the secret")
+def other_drop_ins(container, ordinary):
+    for host in container, ordinary:
+        host.write(CONFIG, 'api = "/run/other/api.sock"\n')
+        make_keyring(host)
+        drop_in(host, "Environment=PATH=/opt\nExecSearchPath=/opt\nRuntimeDirectory=\nRuntimeDirectory=other")
+        restart(host)
+        check(is_encrypted(host, "--api=/run/other/api.sock"), f"{host.name} does not encrypt")
+        host.run("systemctl", "stop", "musterd")
+        expect("success", host.show("musterd", "Result"))
+        expect_copies(host)
+
+
 @case("a container whose secret is unusable does not start, names the cause and keeps no copy")
 def unusable_secret(container, _):
     container.write(CONFIG, "")
