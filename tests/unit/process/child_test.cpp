@@ -399,11 +399,12 @@ TEST_CASE("Child: another group is left to the child's trap until the child is g
     SECTION("the child is killed") {
         child->signal(SIGKILL);
         ended(*child);
+        wait_until_gone(step);
     }
     SECTION("the child is destroyed") {
         child.reset();
+        wait_until_gone(step);
     }
-    wait_until_gone(step);
 }
 
 TEST_CASE("Child: termination lasts while another group runs, which gets no SIGKILL") {
