@@ -49,8 +49,8 @@ Error missing_identity_error(const std::string& directory, const std::string& me
         "file with --identity or the key `identity` "
         "(if the file is lost, run `muster invite " +
         member +
-        "` on a member and `muster enrol` here; to use a shared keyring again, "
-        "delete " +
+        "` on a member and `muster enrol` here, but if `muster hosts` lists this host under "
+        "another name, invite that name; to use a shared keyring again, delete " +
         directory + host_list_name + ")"};
 }
 
