@@ -80,7 +80,8 @@ def expect_failed_start(host, reason, lines=""):
     fails(host, "systemctl", "start", "musterd")
     wait_until("the unit has failed", lambda: host.show("musterd", "ActiveState") == "failed")
     host.run("journalctl", "--sync")
-    expect(reason, host.run("journalctl", "--unit=musterd", "--lines=10", "--output=cat"))
+    # journald cannot always find the unit of a process that has already exited.
+    expect(reason, host.run("journalctl", "--lines=20", "--output=cat"))
     expect_copies(host)
 
 
@@ -213,8 +214,9 @@ def unusable_secret(container, _):
     container.write(CONFIG, "")
     container.write(IDENTITY, "damaged", 0o600)
     expect_failed_start(container, f"{COPIES}/identity: ")
+    expect_failed_start(container, f"{IDENTITY}, so the agent gets it as {COPIES}/identity")
     container.path(KEYRING).mkdir()
-    expect_failed_start(container, f"{KEYRING}, and copying it failed")
+    expect_failed_start(container, f"cannot copy {KEYRING}")
     container.run("rm", "-r", IDENTITY, KEYRING)
     container.write(KEYRING, "", 0o600)
     expect_failed_start(container, f"{COPIES}/keyring: ")
