@@ -636,6 +636,7 @@ Scheduler::Actions Scheduler::on_reply(Timestamp timestamp, const Conditions& co
     update_all(timestamp, conditions);
     if (HookState* const hook = find(question.hook); hook != nullptr && hook->coordinator) {
         if (body && !question.body.starts_with(progress_question) &&
+            !hook->survey.is_overtaken(question) &&
             hook->survey.note(timestamp.monotonic, question.member, *body != no_such_hook)) {
             out.warnings.push_back(missing_hook_warning(question.hook, question.member));
         }

@@ -43,6 +43,18 @@ TEST_CASE("Survey: reports a host once, and not while it is silent or gone") {
     CHECK(survey.hosts_without_hook().empty());
 }
 
+TEST_CASE("Survey: a host's own message overtakes only the question that it crosses") {
+    Survey survey("h");
+    const Line line{"a", {"a", "b"}, true};
+    std::vector<Question> questions = survey.tick(TimePoint(0s), line);
+    survey.note(TimePoint(1s), "a", /*has_hook=*/true);
+    CHECK(survey.is_overtaken(questions.at(0)));
+    CHECK_FALSE(survey.is_overtaken(questions.at(1)));
+    questions[0].id = 1;  // a question before a call
+    CHECK_FALSE(survey.is_overtaken(questions[0]));
+    CHECK_FALSE(survey.is_overtaken(survey.tick(TimePoint(2min), line).at(0)));
+}
+
 TEST_CASE("Survey: a host outside the line asks only the leader") {
     Survey survey("h");
     const Line line{"b", {"a", "b", "c"}, false};

@@ -24,6 +24,7 @@ std::vector<Question> Survey::tick(TimePoint now, const Line& line) {
         if (now < peer.retry_at || (peer.heard_at && now < *peer.heard_at + interval))
             continue;
         peer.retry_at = now + timeout;
+        peer.is_awaited = true;
         questions.push_back({hook_, 0, host, encode(LogMessage{hook_}), timeout});
     }
     return questions;
@@ -34,7 +35,13 @@ bool Survey::note(TimePoint now, const Bytes& host, bool has_hook) {
     if (peer == peers_.end())
         return false;
     peer->second.heard_at = now;
+    peer->second.is_awaited = false;
     return std::exchange(peer->second.has_hook, has_hook) && !has_hook;
+}
+
+bool Survey::is_overtaken(const Question& question) const {
+    const auto peer = peers_.find(question.member);
+    return question.id == 0 && peer != peers_.end() && !peer->second.is_awaited;
 }
 
 std::vector<Bytes> Survey::hosts_without_hook() const {

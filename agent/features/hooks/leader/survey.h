@@ -28,6 +28,9 @@ public:
     std::vector<Question> tick(TimePoint now, const Line& line);
     // Call with what any message of `host` shows. Returns true if the hook is newly missing.
     bool note(TimePoint now, const Bytes& host, bool has_hook);
+    // Returns true if this is a question of tick(), and a message of its host has arrived since.
+    // The reply may then be older than that message, as when two hosts add the hook together.
+    bool is_overtaken(const Question& question) const;
     std::vector<Bytes> hosts_without_hook() const;
 
 private:
@@ -35,6 +38,7 @@ private:
         std::optional<TimePoint> heard_at;
         TimePoint retry_at = TimePoint::min();
         bool has_hook = true;
+        bool is_awaited = false;  // nothing has arrived since the last question
     };
 
     std::string hook_;
