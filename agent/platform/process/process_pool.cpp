@@ -92,12 +92,12 @@ void ProcessPool::on_readable(TimePoint now) {
         run.end = run.child.process_events(run.reader ? &output : nullptr);
         if (!output.empty() && !run.timed_out && run.reader(output)) {
             run.reader = nullptr;
-            run.timed_out = true;  // so tick() sends SIGKILL, with no grace period
+            run.timed_out = run.killed = true;  // so tick() sends SIGKILL, with no grace period
             run.deadline = std::min(run.deadline, now + linger_time);
         }
         if (!run.end)
             watch(id, run);
-        else if (!run.child.is_terminating())
+        else if (run.killed || !run.child.is_terminating())
             finish(found);
         else
             run.recheck_at = now + recheck_delay;
@@ -137,7 +137,8 @@ void ProcessPool::tick(TimePoint now) {
             finish(current);
             continue;
         }
-        if (run.timed_out)
+        run.killed = run.timed_out;
+        if (run.killed)
             run.child.signal(SIGKILL);
         else
             run.child.terminate();

@@ -61,6 +61,7 @@ private:
         Reader reader;
         TimePoint deadline;
         bool timed_out = false;
+        bool killed = false;
         // Set when the leader has exited but its terminated descendants have not.
         std::optional<ExitResult> end = {};
         TimePoint recheck_at = never;  // when to look for those descendants again
