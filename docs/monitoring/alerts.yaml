@@ -210,14 +210,15 @@ groups:
           description: "A full queue dropped events."
           action: "Raise the hook's `concurrency` or `queue`."
 
+      # The manual's hook "absent" is exempt, because its script waits for 15 minutes.
       - alert: MusterHookLate
-        expr: muster_hook_oldest_seconds > 300
+        expr: muster_hook_oldest_seconds{hook!="absent"} > 300
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} is {{ $value }} s behind"
-          description: "The hook's oldest queued event is over 5 minutes old."
+          description: "The hook's oldest queued event is over 5 minutes old. The hook `absent` is exempt, because it waits on purpose."
           action: "Check `muster hooks status` for slow or failing runs."
 
       - alert: MusterNotWritable

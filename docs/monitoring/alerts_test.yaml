@@ -323,6 +323,27 @@ tests:
           - labels: '{alertname="MusterHookStopped", hook="page"}'
             value: 1
 
+  - name: MusterHookLate ignores the wait of the hook absent, but no other hook
+    interval: 1m
+    input_series:
+      - series: 'muster_hook_oldest_seconds{job="muster", instance="a", hook="absent"}'
+        values: '0+60x30'
+      - series: 'muster_hook_oldest_seconds{job="muster", instance="a", hook="absentees"}'
+        values: '0x15 0+60x14'
+      - series: 'muster_hook_dead_letters{job="muster", instance="a", hook="absent"}'
+        values: '0x20 1x9'
+    promql_expr_test:
+      - expr: count by (alertname, hook) (ALERTS)
+        eval_time: 15m
+        exp_samples: []
+      - expr: count by (alertname, hook) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - labels: '{alertname="MusterHookDeadLetters", hook="absent"}'
+            value: 1
+          - labels: '{alertname="MusterHookLate", hook="absentees"}'
+            value: 1
+
   - name: MusterHookDeadLetters lasts while a letter exists, also during a restart, and no longer
     interval: 1m
     input_series:

@@ -1,21 +1,22 @@
 """The hook "absent" of hooks.md reports each host that leaves and stays away once, and no host that returns."""
+import json
 import re
 import time
 
 from cases_alerts import ALL_ALIVE, QUEUES_EMPTY
-from harness.waiting import check_equal, wait_until
+from harness.waiting import check, check_equal, wait_until
 from recipes import block, scene
 
 WAIT_SECONDS = 30
 IS_WAITING = "pgrep -f '^muster wait --member='"
 
 
-def install(hosts, seconds=WAIT_SECONDS):
+def install(hosts, seconds=WAIT_SECONDS, edit=lambda recipe: recipe):
     recipe = block("hooks.md", "Report a host that does not return").replace("--timeout 15m", f"--timeout {seconds}s")
     hosts.must("n1", "touch /mnt/mail")
     for name in hosts.names:
         hosts.begin(name, "python3 /mnt/mail_server.py /mnt/mail")
-        hosts.write(name, "/etc/muster/conf.d/absent.toml", recipe)
+        hosts.write(name, "/etc/muster/conf.d/absent.toml", edit(recipe))
         hosts.must(name, "muster reload")
         hosts.until(name, "ss -ltn | grep 127.0.0.1:25")
 
@@ -89,3 +90,21 @@ def a_failed_command_is_retried_and_a_retired_host_is_reported(hosts):
         hosts.must("n1", f"test ! -s /mnt/mail; rm /usr/local/bin/{program}")
     hosts.must("n1", "muster evict n3")
     check_mails(hosts, ["n1", "n2"], ["n3"])
+
+
+@scene("place 3 invited")
+def doctor_on_a_standby_allows_for_four_waits_but_not_for_an_endless_one(hosts):
+    """One second stands for a minute of the hook's timeout. The script never ends, so the standby's event only ages."""
+    four_waits, doctors_margin = 4 * 15, 60
+    install(hosts, seconds=900, edit=lambda recipe: re.sub(r'(?m)^(timeout = "\d+)m"', r'\1s"', recipe))
+    hosts.perform("stop n3")
+    hosts.until("n1", IS_WAITING)
+    ages = []
+
+    def is_reported():
+        report = hosts.run("n2", "muster doctor")[1]
+        ages.append(json.loads(hosts.must("n2", "muster hooks status --json"))["oldest_ms"] / 1000)
+        return "hook absent is falling behind" in report
+
+    wait_until(is_reported, 200, lambda: f"the standby's finding; its event is {ages[-1]} s old", every=2)
+    check(ages[-1] >= four_waits + doctors_margin, f"doctor reported an event that was only {ages[-1]} s old")
