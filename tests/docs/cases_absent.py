@@ -1,4 +1,4 @@
-"""The hook "absent" of hooks.md reports each host that leaves and stays away once, and no host that returns."""
+"""The hook "absent" of alerts.md reports each host that leaves and stays away once, and no host that returns."""
 import json
 import re
 import time
@@ -12,7 +12,7 @@ IS_WAITING = "pgrep -f '^muster wait --member='"
 
 
 def install(hosts, seconds=WAIT_SECONDS, edit=lambda recipe: recipe):
-    recipe = block("hooks.md", "Report a host that does not return").replace("--timeout 15m", f"--timeout {seconds}s")
+    recipe = block("alerts.md", "Report a host that does not return").replace("--timeout 15m", f"--timeout {seconds}s")
     hosts.must("n1", "touch /mnt/mail")
     for name in hosts.names:
         hosts.begin(name, "python3 /mnt/mail_server.py /mnt/mail")

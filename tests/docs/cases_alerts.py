@@ -1,4 +1,5 @@
-"""The pager and mail hooks of hooks.md report each crash once, and no healthy host."""
+"""The pager and mail hooks of alerts.md report each crash once, and no healthy host."""
+import pathlib
 import re
 import time
 
@@ -19,8 +20,8 @@ def install_alerts(hosts):
         hosts.begin(name, "python3 /mnt/mail_server.py /mnt/mail")
         hosts.write(name, "/usr/local/bin/page", f'#!/bin/sh\n{needs_network}\necho "$3" >> /mnt/pages\n')
         hosts.write(name, "/usr/local/bin/curl", f'#!/bin/sh\n{needs_network}\nexec /usr/bin/curl "$@"\n')
-        hosts.write(name, "/etc/muster/conf.d/page.toml", block("hooks.md", "Configuration"))
-        hosts.write(name, "/etc/muster/conf.d/mail.toml", block("hooks.md", "Send one mail for the cluster"))
+        hosts.write(name, "/etc/muster/conf.d/page.toml", block("alerts.md", "Page when a host fails"))
+        hosts.write(name, "/etc/muster/conf.d/mail.toml", block("alerts.md", "Send one mail for the cluster"))
         hosts.write(name, "/etc/muster/conf.d/role.toml", '[tag]\nrole = "web"\n')
         hosts.must(name, "chmod +x /usr/local/bin/{page,curl}; muster reload")
         hosts.until(name, "ss -ltn | grep 127.0.0.1:25")
@@ -37,6 +38,20 @@ def check_alerts(hosts, survivors, failed):
     for name in survivors:
         hosts.until(name, QUEUES_EMPTY, 90)
     check_equal(reported(), sorted(failed * 2), "the hosts in the alerts")
+
+
+@scene("place 1")
+def the_example_files_are_the_pages_hooks_and_load_together(hosts):
+    page = pathlib.Path(ROOT, "docs/alerts.md").read_text()
+    recipes = dict(re.findall(r"(?ms)^```toml[^\n]* file=/etc/muster/conf.d/(\S+)\n(.*?)^```", page))
+    files = {path.name: path.read_text() for path in pathlib.Path(ROOT, "docs/examples/alerts").iterdir()}
+    check_equal({name: re.sub(r"\A(#.*\n)+\n", "", text) for name, text in files.items()}, recipes,
+                "the example files, without their opening comments")
+    for name, text in files.items():
+        hosts.write("n1", f"/etc/muster/conf.d/{name}", text)
+    hosts.must("n1", "muster reload")
+    names = hosts.must("n1", "muster hooks status --json | jq -r .name").split()
+    check_equal(sorted(names), ["absent", "mail", "page"], "the hooks")
 
 
 @scene("place 3 invited")
@@ -92,7 +107,7 @@ def a_silent_relay_ends_the_attempt_and_the_retry_delivers(hosts):
     hosts.until("n1", "ss -ltn | grep 127.0.0.1:25")
     hosts.must("n1", "nft 'add table ip relay; add chain ip relay input { type filter hook input priority 0; }; "
                      "add rule ip relay input tcp dport 25 drop'")
-    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("hooks.md", "Send one mail for the cluster"))
+    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("alerts.md", "Send one mail for the cluster"))
     hosts.must("n1", "muster reload")
     hosts.perform("kill n2")
     hosts.until("n1", "muster hooks status --json | jq -e '.failed >= 1'", 150)
