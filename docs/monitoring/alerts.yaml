@@ -55,7 +55,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has lost more than half of its members"
-          description: "The agent sees {{ $value }} alive members, fewer than half of its earlier peak."
+          description: "The agent sees {{ $value }} alive members, fewer than half of its earlier peak. Members that have left do not count as missing."
           action: "If few agents report this, check their network. If all do, look for an outage or partition with `muster doctor`."
 
       - alert: MusterMemberFlapping
@@ -116,7 +116,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} leaders"
           description: "With voters, two clusters share a job or a voter's data directory was copied. Without voters, the network is partitioned."
-          action: "Run `muster leader` on each leader and compare mode, term and voters. Stop the work of the one with the lower term."
+          action: "Run `muster leader` on each leader and compare mode, term and voters. With voters, stop the work of the one with the lower term. Without voters, repair the network."
 
       - alert: MusterViewDisagreement
         expr: max by (job) (muster_view_fingerprint) != min by (job) (muster_view_fingerprint)
@@ -165,7 +165,7 @@ groups:
           severity: warning
         annotations:
           summary: "A client of {{ $labels.instance }} lost a lock"
-          description: "A lease ended without a release, because its holder was killed, paused or cut off from the leader."
+          description: "A lease ended without a release, because it was revoked, or its holder was killed, paused or cut off from the leader."
           action: "`muster doctor` on the host names the lock and the reason. A longer TTL survives longer outages."
 
       - alert: MusterLockRefused
@@ -257,7 +257,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} receives packets that it cannot decrypt"
-          description: "A sender has a different key or none. It missed a key rotation or is not a member."
+          description: "A sender has a different key or none. It missed a key rotation or is not a member. A check of the UDP port also raises this alert for a few minutes."
           action: "`muster doctor` names the senders. `muster keys status` shows each member's primary key."
 
       - alert: MusterPacketsRejected
