@@ -16,6 +16,7 @@ import cases_absent  # noqa: F401 (registers its scenes)
 import cases_alerts  # noqa: F401
 import cases_examples  # noqa: F401
 import cases_procedures  # noqa: F401
+import cases_recovery  # noqa: F401
 import cases_voters  # noqa: F401
 import documents
 import place

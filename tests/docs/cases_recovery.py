@@ -1,0 +1,260 @@
+"""The manual's procedures for a lost key, voter or host. Each scene checks the cluster's state at the end.
+
+A procedure with an absent host runs twice, because the members treat a host that has left unlike one that has failed.
+"""
+import json
+import re
+
+from harness.waiting import check, check_equal
+from recipes import block, impatient, paste, scene
+
+KEYRING = "/var/lib/muster/keyring"
+
+
+def take_down(hosts, name, status):
+    hosts.perform(f"{'kill' if status == 'failed' else 'stop'} {name}")
+    for other in hosts.names:
+        if other != name:
+            hosts.until(other, f"muster wait --member {name}={status} --timeout 1s")
+
+
+def follow(hosts, name, text):
+    """Pastes a block that must succeed. The command after `| ssh HOST` runs on that host."""
+    if remote := re.fullmatch(r"(.*) \| ssh (\w+) '(.*)'\n", text):
+        hosts.must(name, f"{remote[1]} > /mnt/piped")
+        name, text = remote[2], f"({remote[3]}) < /mnt/piped"
+    status, output = paste(hosts, name, text)
+    check(status == 0, f"on {name}, this block exited with {status} and printed {output!r}:\n{text}")
+
+
+def ask(hosts, name, command):
+    return json.loads(hosts.must(name, f"muster {command} --json 2> /dev/null"))
+
+
+def statuses(hosts, name):
+    return {member["name"]: member["status"] for member in ask(hosts, name, "members")["members"]}
+
+
+def keys(hosts, name):
+    return json.loads(hosts.must(name, f"cat {KEYRING}"))
+
+
+def wait_until_all_are_alive(hosts):
+    for name in hosts.names:
+        hosts.until(name, f"muster wait --members {len(hosts.names)} --timeout 1s")
+
+
+def check_locked_out(hosts, name):
+    """Starts the host's agent, which must be unable to join n1."""
+    hosts.perform(f"start {name}")
+    check(hosts.run(name, "muster join 10.0.0.1")[0] != 0, f"{name} has joined")
+    check(statuses(hosts, "n1").get(name) != "alive", f"n1 lists {name} as alive")
+
+
+def share_a_keyring(hosts):
+    hosts.must("n1", "muster keygen --keyring /mnt/first")
+    setting = block("security.md", "Encrypt with a shared keyring", "keyring =")
+    for name in hosts.names:
+        hosts.write(name, "/etc/muster/musterd.toml", 'join = ["10.0.0.1"]\n')
+        hosts.write(name, "/etc/muster/conf.d/encrypt.toml", setting)
+        hosts.must(name, f"install -m 600 /mnt/first {KEYRING}; systemctl start musterd")
+    wait_until_all_are_alive(hosts)
+
+
+def give_the_current_keyring(hosts, name):
+    hosts.must("n1", f"cp {KEYRING} /root/keyring")
+    hosts.perform(f"copy n1 {name} /root/keyring")
+    follow(hosts, name, block("security.md", "Give a host the current keyring"))
+    wait_until_all_are_alive(hosts)
+    check_equal(keys(hosts, name), keys(hosts, "n1"), f"the keys of {name}")
+
+
+# ---- A stolen admin key ----
+
+def replace_the_admin_key(hosts, status):
+    heading = "If the admin key is lost or stolen"
+    hosts.must("n1", "cp muster-admin.key stolen.key")
+    take_down(hosts, "n3", status)
+    follow(hosts, "n1", block("security.md", heading, "muster init"))
+    follow(hosts, "n1", block("security.md", heading, "muster invite"))
+    follow(hosts, "n1", block("security.md", heading, "muster evict"))
+    check_locked_out(hosts, "n3")
+    check_equal(statuses(hosts, "n1"), {"n1": "alive", "n2": "alive"}, "the members")
+    check(not set(keys(hosts, "n3")) & set(keys(hosts, "n1")), "n3 has the cluster's key")
+    check(hosts.run("n1", "muster invite n9 --admin-key stolen.key")[0] != 0, "the stolen admin key still works")
+
+
+@scene("place 3 invited")
+def a_new_admin_key_locks_out_a_host_that_has_failed(hosts):
+    replace_the_admin_key(hosts, "failed")
+
+
+@scene("place 3 invited")
+def a_new_admin_key_locks_out_a_host_that_has_left(hosts):
+    replace_the_admin_key(hosts, "left")
+
+
+# ---- Two hosts with one name ----
+
+@scene("place 4 invited voters")
+def renaming_a_clone_leaves_the_original_its_name_and_vote(hosts):
+    heading = "Two hosts have the same name"
+    hosts.until("n1", "muster wait --leader --voters 3 --timeout 1s")
+    voters = {voter["name"]: voter["id"] for voter in ask(hosts, "n1", "voters list")["voters"]}
+    agent = hosts.must("n3", "muster data set owner n3; pgrep -x musterd")
+
+    # The fourth machine becomes a copy of n3's disk.
+    hosts.perform("stop n4")
+    hosts.must("n1", "muster force-leave --prune n4")
+    hosts.perform("pause n3")
+    hosts.must("n3", "tar -C / -cf /mnt/disk etc/muster etc/credstore var/lib/muster")
+    hosts.perform("go-on n3")
+    hosts.must("n4", "rm -r /var/lib/muster/*; tar -C / -xf /mnt/disk; systemctl start musterd")
+    hosts.until("n4", "! systemctl is-active musterd && journalctl -u musterd | grep 'name conflict.*exiting'")
+
+    follow(hosts, "n1", block("troubleshoot.md", heading, "muster invite"))
+    hosts.perform("copy n1 n4 n4.identity")
+    follow(hosts, "n4", block("troubleshoot.md", heading, "muster enrol"))
+    wait_until_all_are_alive(hosts)
+    hosts.until("n1", "muster wait --leader --voters 3 --timeout 1s")
+    listed = {voter["name"]: voter["id"] for voter in ask(hosts, "n1", "voters list")["voters"]}
+    check_equal(listed, voters, "the voters")
+    check_equal(hosts.must("n3", "pgrep -x musterd"), agent, "the process of n3's agent")
+    hosts.must("n1", "muster members --member n3 | grep 10.0.0.3; muster members --member n4 | grep 10.0.0.4")
+    check_equal(hosts.run("n4", "muster data get owner")[0], 4, "the exit code of a read of n3's data on the clone")
+
+
+# ---- No voter survives ----
+
+def lose_the_only_voter(hosts, status):
+    """Makes n1 the voter, and takes it down. Returns what `muster leader` said on n2 before that."""
+    hosts.must("n1", block("maintain.md", "If no voter survives", "voter = true"))
+    hosts.until("n2", "muster wait --leader --voters 1 --timeout 1s")
+    old = ask(hosts, "n2", "leader")
+    take_down(hosts, "n1", status)
+    return old
+
+
+def create_new_voters(hosts, status):
+    """n2 was no spare, so it needs no reset. The page's own scene has a spare."""
+    heading = "If no voter survives"
+    old = lose_the_only_voter(hosts, status)
+    follow(hosts, "n2", block("maintain.md", heading, "voter = true"))
+    follow(hosts, "n2", block("maintain.md", heading, "force-leave"))
+    new = ask(hosts, "n2", "leader")
+    check_equal(new["leader"], "n2", "the leader")
+    check(new["cluster_id"] != old["cluster_id"] and new["term"] > old["term"], f"the leader was {old}, and is {new}")
+    check_equal(statuses(hosts, "n2"), {"n2": "alive"}, "the members")
+
+
+@scene("place 2 invited")
+def a_member_replaces_a_voter_that_has_failed(hosts):
+    create_new_voters(hosts, "failed")
+
+
+@scene("place 2 invited")
+def a_member_replaces_a_voter_that_has_left(hosts):
+    create_new_voters(hosts, "left")
+
+
+def start_a_new_voter(hosts, status):
+    """Checks the page's warning. With an empty data directory, n3 is a host that never knew the old voter."""
+    old = lose_the_only_voter(hosts, status)
+    hosts.must("n3", "systemctl stop musterd; rm -r /var/lib/muster/*")
+    hosts.write("n3", "/etc/muster/conf.d/voter.toml", 'voter = true\nexpect = 1\njoin = ["10.0.0.2"]\n')
+    hosts.perform("start n3")
+    hosts.until("n3", "muster wait --leader --voters 1 --timeout 1s")
+    check(ask(hosts, "n3", "leader")["cluster_id"] != old["cluster_id"], "n3 has the old cluster id")
+    hosts.perform("start n1")
+    hosts.until("n2", "(muster leader || true) | grep 'conflict with another voter set'")
+
+
+@scene("place 3 invited")
+def a_new_voter_does_not_wait_for_one_that_has_failed(hosts):
+    start_a_new_voter(hosts, "failed")
+
+
+@scene("place 3 invited")
+def a_new_voter_does_not_wait_for_one_that_has_left(hosts):
+    start_a_new_voter(hosts, "left")
+
+
+# ---- The rotation of a shared key ----
+
+def rotate_while_a_host_is_down(hosts, status):
+    """The page's block must change nothing. Returns the exit code of a rotation without that block's check."""
+    share_a_keyring(hosts)
+    first = keys(hosts, "n1")
+    take_down(hosts, "n3", status)
+    check(paste(hosts, "n1", impatient(block("security.md", "Rotate a shared key")))[0] != 0, "the block succeeded")
+    check_equal(keys(hosts, "n1"), first, "the keys")
+    return hosts.run("n1", "muster keys rotate")[0]
+
+
+@scene("place 3 empty")
+def a_rotation_stops_for_a_host_that_has_failed(hosts):
+    check_equal(rotate_while_a_host_is_down(hosts, "failed"), 3, "the exit code of the rotation")
+    hosts.perform("start n3")
+    wait_until_all_are_alive(hosts)
+    follow(hosts, "n1", block("security.md", "Rotate a shared key", "--resume"))
+    new = keys(hosts, "n1")
+    check(len(new) == 1 and new != json.loads(hosts.must("n1", "cat /mnt/first")), "the key was not replaced")
+    check_equal([keys(hosts, "n2"), keys(hosts, "n3")], [new, new], "the other hosts' keys")
+
+
+@scene("place 3 empty")
+def a_rotation_locks_out_a_host_that_has_left_until_it_gets_the_keyring(hosts):
+    check_equal(rotate_while_a_host_is_down(hosts, "left"), 0, "the exit code of the rotation")
+    check_locked_out(hosts, "n3")
+    hosts.until("n1", "(muster doctor || true) | grep 'cannot be decrypted'")
+    give_the_current_keyring(hosts, "n3")
+
+
+# ---- Packets that cannot be decrypted, from an evicted host ----
+
+def readmit_a_host(hosts, status):
+    take_down(hosts, "n3", status)
+    hosts.must("n1", "muster evict n3")
+    hosts.must("n1", f"cp {KEYRING} /mnt/current")
+    hosts.must("n3", f"install -m 600 /mnt/current {KEYRING}")  # The page says that this does not help.
+    check_locked_out(hosts, "n3")
+    hosts.until("n1", "(muster doctor || true) | grep 'cannot be decrypted'")
+    hosts.until("n3", """(muster doctor || true) | grep "this host is not in the cluster's host list" """)
+    follow(hosts, "n1", block("security.md", "Readmit a host"))
+    wait_until_all_are_alive(hosts)
+    hosts.until("n1", "muster keys status")
+
+
+@scene("place 3 invited")
+def only_an_invitation_readmits_a_host_that_had_failed(hosts):
+    readmit_a_host(hosts, "failed")
+
+
+@scene("place 3 invited")
+def only_an_invitation_readmits_a_host_that_had_left(hosts):
+    readmit_a_host(hosts, "left")
+
+
+# ---- A backup from before the rotation of a shared key ----
+
+def restore_an_old_key(hosts, status):
+    share_a_keyring(hosts)
+    hosts.must("n2", "muster data set route 10.1.0.0/16")
+    follow(hosts, "n2", block("maintain.md", "Back up").replace(" etc/credstore/musterd.identity", ""))
+    hosts.must("n1", "muster keys rotate")
+    take_down(hosts, "n2", status)
+    hosts.must("n2", "rm -r /etc/muster /var/lib/muster/*")
+    follow(hosts, "n2", block("maintain.md", "Restore one host"))
+    check_locked_out(hosts, "n2")
+    give_the_current_keyring(hosts, "n2")
+    hosts.until("n1", "muster data get route --member n2")
+
+
+@scene("place 2 empty")
+def a_restored_host_that_had_failed_rejoins_with_the_current_keyring(hosts):
+    restore_an_old_key(hosts, "failed")
+
+
+@scene("place 2 empty")
+def a_restored_host_that_had_left_rejoins_with_the_current_keyring(hosts):
+    restore_an_old_key(hosts, "left")
