@@ -166,7 +166,7 @@ groups:
         annotations:
           summary: "A client of {{ $labels.instance }} lost a lock"
           description: "A lease ended without a release, because it was revoked, or its holder was killed, paused or cut off from the leader."
-          action: "`muster doctor` on the host names the lock and the reason. A longer TTL survives longer outages."
+          action: "`muster history` on the host names the lock and the reason. A longer TTL survives longer outages."
 
       - alert: MusterLockRefused
         expr: sum by (job, instance) (increase(muster_lock_failures_total{reason="refused"}[15m])) > 0
