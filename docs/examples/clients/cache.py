@@ -2,6 +2,8 @@
 """A sharded cache. Any host takes GET and PUT for any key, and passes the request to the key's owner.
 
     muster service run cache --port 9000 -- python3 cache.py [ADDRESS]
+
+The path /healthz is not a key. It answers the agent's HTTP check.
 """
 import http.client
 import http.server
@@ -22,6 +24,11 @@ def serve_here(method: str, key: str, value: bytes) -> tuple[int, bytes]:
         values[key] = value
     found = values.get(key)
     return (404, b"no such key\n") if found is None else (200, found)
+
+
+def report_health(method: str, _key: str, _value: bytes) -> tuple[int, bytes]:
+    """Does not consult the ring, because this host enters the ring only after the check has passed."""
+    return (200, b"ok\n") if method == "GET" else (405, b"this path is not a key\n")
 
 
 def drop_moved_keys(live: muster.LiveRing) -> None:
@@ -60,6 +67,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if not 0 <= size <= MAX_VALUE:
             return self.send_error(413, "a value has at most 1 MiB")
         serve = serve_here if "X-Owner" in self.headers else ask_owners
+        if self.path == "/healthz":
+            serve = report_health
         try:
             status, body = serve(self.command, self.path, self.rfile.read(size))
         except muster.Error as error:
@@ -77,6 +86,7 @@ threading.Thread(target=server.serve_forever, daemon=True).start()
 with muster.LiveRing("cache") as ring:
     threading.Thread(target=drop_moved_keys, args=[ring], daemon=True).start()
     while True:  # A task for one host: it belongs to the owner of its name.
-        if ring.now().is_mine("report"):
+        # While the agent is gone, the ring is out of date, and another host takes the task over.
+        if not ring.trouble and ring.now().is_mine("report"):
             print(f"this host runs the report, and has {len(values)} keys", flush=True)
         time.sleep(5)

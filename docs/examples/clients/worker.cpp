@@ -1,6 +1,6 @@
 // Usage: worker CURSOR KEY...
 //
-// Prints the keys that this host owns, at startup and whenever the ring changes. Also prints every
+// Prints the keys that this host owns, at startup and whenever they change. Also prints every
 // change in the cluster. The file CURSOR stores the position, so the output resumes after a restart
 // of the agent or of this program. Build it with the CMakeLists.txt in this directory, or with:
 //
@@ -17,13 +17,18 @@
 
 namespace client = muster::client;
 
-static void print_my_keys(const client::Ring& ring, const std::vector<std::string>& keys) {
-    std::cout << "mine:";
+// Returns the keys that this host owns, each after a space. It owns none while the agent is gone,
+// because the ring is then out of date, and other hosts take the keys over.
+static std::string my_keys(const client::LiveRing& live, const std::vector<std::string>& keys) {
+    if (!live.trouble().empty())
+        return {};
+    const client::Ring ring = live.now();
+    std::string mine;
     for (const std::string& key : keys) {
         if (ring.is_mine(key))
-            std::cout << ' ' << key;
+            mine += ' ' + key;
     }
-    std::cout << std::endl;
+    return mine;
 }
 
 static void print_change(const client::News& news) {
@@ -64,8 +69,8 @@ int main(int count, char** arguments) try {
     const std::string cursor = read_cursor(file);
 
     const client::LiveRing live;
-    client::Ring ring = live.now();
-    print_my_keys(ring, keys);
+    std::string mine = my_keys(live, keys);
+    std::cout << "mine:" << mine << std::endl;
     client::Watch watch("all", cursor);
     for (;;) {
         if (const auto news = watch.next(std::chrono::milliseconds(100))) {
@@ -73,8 +78,10 @@ int main(int count, char** arguments) try {
             // For exactly-once processing, save the cursor in one transaction with the effects.
             write_cursor(file, watch.cursor());
         }
-        if (const client::Ring now = live.now(); now.fingerprint() != ring.fingerprint())
-            print_my_keys(ring = now, keys);
+        if (const std::string owned = my_keys(live, keys); owned != mine) {
+            mine = owned;
+            std::cout << "mine:" << mine << std::endl;
+        }
     }
 } catch (const std::exception& error) {
     std::cerr << "worker: " << error.what() << '\n';

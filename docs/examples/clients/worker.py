@@ -26,12 +26,14 @@ def write_cursor(file, cursor):
 def main():
     file, *keys = sys.argv[1:]
     cursor = read_cursor(file)
-    live, ring = muster.LiveRing(), None
+    live, mine = muster.LiveRing(), None
     watch = muster.Watch("all", cursor)
     while True:
-        if live.now() is not ring:
-            ring = live.now()
-            print("mine:", *filter(ring.is_mine, keys), flush=True)
+        # While the agent is gone, the ring is out of date, and other hosts take the keys over.
+        owned = [] if live.trouble else list(filter(live.now().is_mine, keys))
+        if owned != mine:
+            mine = owned
+            print("mine:", *mine, flush=True)
         news = watch.next(0.1)
         if news is None:
             continue

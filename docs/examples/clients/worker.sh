@@ -5,24 +5,26 @@ set -u
 . "${MUSTER_SH:-/usr/share/muster/muster.sh}"
 file=$1
 shift
-export KEYS="$*"
+keys=("$@")
+shown=
 
+# While the agent is gone or still starting, muster_mine fails and prints no key. That is the right
+# answer, because other hosts take the keys over.
 print_my_keys() {
     local mine
-    # shellcheck disable=SC2086
-    mine=$(muster_mine -- $KEYS) || [ $? = 4 ] || return
-    # shellcheck disable=SC2086
-    echo mine: $mine
+    mapfile -t mine < <(muster_mine -- "${keys[@]}" 2>/dev/null)
+    local line=(mine: "${mine[@]}")
+    [ "${line[*]}" = "$shown" ] || echo "${line[*]}"
+    shown=${line[*]}
 }
 
-# If this handler fails, for example while the agent is down, it is retried with the same event.
-# It therefore prints the event last.
-on_event() {
-    [ "$MUSTER_EVENT" != ring-changed ] || print_my_keys || return
+print_event() {
     echo "$MUSTER_SEQ $MUSTER_EVENT ${MUSTER_MEMBER:-${MUSTER_USER_EVENT:-}}"
 }
 
-# Queries fail while the agent is still starting.
-until print_my_keys; do sleep 1; done
-# Start from the oldest change, so that a ring change between these two commands is not missed.
-muster_watch --from 0 "$file" all on_event
+# muster_watch fails if no agent is running when it starts.
+until muster_self >/dev/null; do sleep 1; done
+print_my_keys
+# An agent that has crashed sends no event, so poll for as long as this script runs.
+while sleep 1 && kill -0 $$ 2>/dev/null; do print_my_keys; done &
+muster_watch --from 0 "$file" all print_event
