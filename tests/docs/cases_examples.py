@@ -21,8 +21,8 @@ def example(path):
 @scene("place 2 invited")
 def alerts_outlast_an_outage_of_their_receivers(hosts):
     """Each retry is made due by restarting the agent with a wall clock that is ten minutes later."""
-    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("hooks.md", "Send one mail for the cluster"))
-    hosts.write("n1", "/etc/muster/conf.d/page.toml", block("hooks.md", "Configuration"))
+    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("alerts.md", "Send one mail for the cluster"))
+    hosts.write("n1", "/etc/muster/conf.d/page.toml", block("alerts.md", "Page when a host fails"))
     hosts.must("n2", "muster tags set role=web")
     hosts.until("n1", "muster members | grep role=web")
     hosts.must("n1", "muster reload")
@@ -198,20 +198,22 @@ def ring_work_resumes_when_the_hosts_boot_before_their_switch(hosts) -> None:
 
 
 class Cache:
-    """Runs cache.py on both hosts, and sends the requests to n1."""
+    """Runs cache.py on all hosts, and sends the requests to n1."""
 
-    def __init__(self, hosts):
+    def __init__(self, hosts, is_declared=False):
         self.hosts = hosts
         for name in hosts.names:
             hosts.write(name, "/etc/muster/conf.d/ring.toml", block("clients.md", "Shard a cache", "[[ring]]"))
-            hosts.must(name, "muster reload")
-            hosts.begin(name, block("clients.md", "Shard a cache", "service run"))
-        self.wait_for_owners(2)
+            if is_declared:
+                hosts.write(name, "/etc/muster/conf.d/cache.toml", block("clients.md", "Shard a cache", "[[provide]]"))
+            hosts.must(name, block("clients.md", "Shard a cache", "reload"))
+            hosts.begin(name, "exec &> /run/cache.log\n" + block("clients.md", "Shard a cache", "service run"))
+        self.wait_for_owners(len(hosts.names))
         owners = hosts.must("n1", "seq -f /key-%g 50 | muster ring owners --ring cache -")
         self.key_of = {owner: key for key, owner in re.findall(r"(\S+): (\w+)", owners)}
 
     def wait_for_owners(self, count):
-        self.hosts.until("n1", f"muster ring owners key --ring cache -n 2 --json | jq -e '.owners | length == {count}'")
+        self.hosts.until("n1", f"muster ring owners key --ring cache -n 9 --json | jq -e '.owners | length == {count}'")
         self.hosts.until("n1", "muster wait --ring-agreed --ring cache --timeout 5s")
 
     def put(self, owner, value):
@@ -258,6 +260,158 @@ def the_cache_forgets_a_key_that_was_overwritten_while_its_agent_was_dead(hosts)
 
     # A miss is correct if the restart was slow, or if the value arrived before the cache had seen the new ring.
     wait_until(survives_restart, 90, "a key that outlasts a quick restart of the agent")
+
+
+def wait_for_ring(hosts, ring, *names):
+    """Waits until n1 has exactly these owners in the ring. With an empty name, the command names no ring."""
+    option = f"--ring {ring}" if ring else ""
+    hosts.until("n1", f"muster ring owners user:42 -n 9 {option} --json | jq -r '.owners | sort | join(\" \")' | "
+                      f"grep -x '{' '.join(names)}'")
+
+
+@scene("place 3 invited")
+def a_hung_cache_loses_its_keys_while_another_host_is_absent(hosts):
+    cache = Cache(hosts, is_declared=True)
+    for absence in ("stop", "kill"):
+        hosts.perform(f"{absence} n3")
+        server = hosts.must("n2", "ss -Hltnp sport = 9000 | grep -oP 'pid=\\K[0-9]+'").strip()
+        hosts.must("n2", f"kill -STOP {server}")
+        wait_for_ring(hosts, "cache", "n1")
+        for owner in hosts.names:
+            # A value that arrives just before the cache has seen the new ring is dropped.
+            wait_until(lambda: cache.put(owner, absence) or cache.get(owner) == absence, 30, f"the key of {owner}")
+        hosts.must("n2", f"kill -CONT {server}")
+        hosts.perform("start n3")
+        wait_for_ring(hosts, "cache", *hosts.names)
+
+
+@scene("place 4 invited")
+def a_named_ring_keeps_the_default_ring_while_hosts_are_absent(hosts):
+    rings = block("clients.md", "Shard a cache", "[[ring]]")
+    check_equal(block("ring.md", "Named rings"), rings, "the file that both pages write")
+    hosts.perform("stop n3")
+    hosts.perform("kill n4")
+    wait_for_ring(hosts, "", "n1", "n2")
+    hosts.write("n1", "/root/worker.py", block("ring.md", "Process this host's keys").replace('"cache"', ""))
+    hosts.begin("n1", "python3 worker.py > /run/worker.log")
+    hosts.until("n1", "grep user: /run/worker.log")
+    before = hosts.must("n1", "cat /run/worker.log")
+    for name in hosts.names:
+        hosts.write(name, "/etc/muster/conf.d/ring.toml", rings)
+    for name in ("n1", "n2"):
+        hosts.must(name, block("clients.md", "Shard a cache", "reload"))
+        hosts.must(name, "muster ring owners user:42")
+    hosts.begin("n2", block("ring.md", "Named rings", "service run"))
+    wait_for_ring(hosts, "cache", "n2")
+    check_equal(hosts.must("n1", "cat /run/worker.log"), before, "the keys of a program that uses the default ring")
+    hosts.perform("start n3")
+    hosts.perform("start n4")
+    wait_for_ring(hosts, "", *hosts.names)
+    hosts.until("n1", "muster wait --ring-agreed --ring cache --timeout 5s")
+
+
+@scene("place 2 invited")
+def the_ring_examples_give_up_their_keys_while_their_agent_is_gone(hosts):
+    Cache(hosts)
+    host = hosts.must("n1", "muster ring owners report --ring cache --json | jq -r '.owners[0]'").strip()
+    keys = " ".join(f"user:{number}" for number in range(10))
+    hosts.write(host, "/root/worker.py", block("ring.md", "Process this host's keys"))
+    hosts.must(host, f"c++ -std=c++17 {EXAMPLES}/clients/worker.cpp -o worker -lmuster-client")
+    workers = {"page": "python3 worker.py",
+               "cpp": f"./worker cpp.cursor {keys}",
+               "py": f"python3 {EXAMPLES}/clients/worker.py py.cursor {keys}",
+               "sh": f"bash {EXAMPLES}/clients/worker.sh sh.cursor {keys}"}
+    for name, command in workers.items():
+        hosts.begin(host, f"{command} > /run/{name}.log")
+
+    def wait_for_keys(pattern):
+        for name in workers:
+            hosts.until(host, f"grep ^mine: /run/{name}.log | tail -n 1 | grep -x '{pattern}'")
+
+    def reports():
+        return hosts.must(host, "cat /run/cache.log").count("runs the report")
+
+    wait_for_keys("mine: user:.*")
+    for absence in ("kill", "stop"):
+        hosts.perform(f"{absence} {host}")
+        wait_for_keys("mine:")
+        count = reports()
+        time.sleep(6)  # longer than the interval of the report
+        check_equal(reports(), count, f"the number of reports after `{absence}`")
+        hosts.perform(f"start {host}")
+        wait_for_keys("mine: user:.*")
+        wait_until(lambda: reports() > count, 60, "the next report")
+
+
+@scene("place 3 invited voters")
+def the_leaders_command_runs_on_one_host_through_restarts_and_absences(hosts):
+    """The hosts have no systemd, so a loop applies the unit's Restart= and RestartSec=."""
+    unit = dict(re.findall(r"(?m)^(\w+)=(.*)", block("leader.md", "Run a command on the leader")))
+    again = f"sleep {unit['RestartSec']}" if unit.get("Restart") == "always" else "break"
+    for name in hosts.names:
+        # All hosts share /mnt, so the lock fails if two of them run the command at once.
+        hosts.write(name, "/usr/local/bin/scheduler", "#!/bin/sh\nexec 3> /mnt/scheduler\n"
+                                                      "flock -n 3 || touch /mnt/overlap\nexec sleep 86400\n")
+        hosts.must(name, "chmod +x /usr/local/bin/scheduler")
+        hosts.begin(name, f"while :; do {unit['ExecStart']} || echo $? >> /mnt/exits; {again}; done")
+
+    def wait_for_runner(*allowed):
+        def runner():
+            running = [name for name in hosts.names if hosts.run(name, "pgrep -fx 'sleep 86400'")[0] == 0]
+            return len(running) == 1 and running[0] in allowed and running[0]
+        return wait_until(runner, 60, f"the command on one of {allowed}")
+
+    leader = wait_for_runner(*hosts.names)
+    # There are more steps than hosts, so a host must run the command a second time.
+    for absence in ("restart", "stop", "kill"):
+        hosts.until(leader, "muster wait --leader --voters 3 --timeout 5s")
+        former = leader
+        hosts.perform(f"run {former} systemctl restart musterd" if absence == "restart" else f"{absence} {former}")
+        leader = wait_for_runner(*set(hosts.names) - {former})
+        hosts.perform(f"start {former}")
+    hosts.until(leader, f"muster leader transfer {former} --forward")
+    wait_for_runner(former)
+    hosts.must(former, "muster leader --am-i && test ! -e /mnt/overlap")
+    check_equal(hosts.must("n1", "sort -u /mnt/exits"), "4\n", "the exit codes of muster run")
+
+
+@scene("place 1 invited voters")
+def the_leader_examples_end_when_their_agent_is_gone(hosts):
+    hosts.write("n1", "/root/app.py", block("clients.md", "Python", "muster.lead"))
+    # The programs run side by side, so they need different names.
+    hosts.write("n1", "/root/app.cpp", re.sub(r'"(web|backup|scheduler)"', r'"\1-cpp"', block("clients.md", "C++")))
+    hosts.must("n1", block("clients.md", "C++", "pkg-config"))
+    for absence in ("kill", "stop"):
+        programs = [hosts.begin("n1", f"{command} >> /run/{absence}.log")[0] for command in ("python3 app.py", "./app")]
+        hosts.until("n1", f"grep -c 'leading in term' /run/{absence}.log | grep -x 2")
+        hosts.perform(f"{absence} n1")
+        wait_until(lambda: all(each.poll() is not None for each in programs), 60, f"the programs' end after `{absence}`")
+        hosts.perform("start n1")
+
+
+@scene("place 2 invited voters")
+def the_application_user_can_run_the_examples(hosts):
+    hosts.must("n1", "grep -q ^muster: /etc/group || groupadd -g 990 muster")
+    hosts.must("n1", "chgrp muster /run/muster; chmod g+s /run/muster")  # The real unit runs the agent with this group.
+    hosts.must("n1", block("clients.md", "Give the program's user access"))
+    hosts.until("n1", "muster wait --leader --voters 2 --timeout 5s")
+
+    def as_app(text):
+        return f"runuser -l app -c {shlex.quote(f'set -e; {text}')}"
+
+    printed = hosts.must("n1", as_app(block("clients.md", "Use any language")))
+    check("n1" in printed.splitlines(), f"the host's name is missing from {printed}")
+    hosts.perform("lead n1")
+    hosts.must("n1", as_app(block("clients.md", "Shell", "muster_lock")))
+    hosts.begin("n1", as_app(block("clients.md", "Shell", "muster_watch")))
+    hosts.until("n1", "test -s ~app/events.cursor")
+
+    hosts.write("n1", "/tmp/follow.py", block("clients.md", "Follow the members"))
+    hosts.begin("n1", as_app("python3 /tmp/follow.py > /tmp/follow.log"))
+    for step, alive in (("start n2", "n1 n2"), ("stop n2", "n1"), ("run n1 systemctl restart musterd", "n1"),
+                        ("start n2", "n1 n2"), ("kill n2", "n1")):
+        hosts.perform(step)
+        hosts.until("n1", f"tail -n 1 /tmp/follow.log | grep -x 'alive: {alive}'")
 
 
 def kubernetes_pod():
