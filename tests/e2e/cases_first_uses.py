@@ -1,5 +1,6 @@
 """The socket, hooks, the leader and rings, as a new user meets them with default settings."""
 import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
@@ -36,8 +37,11 @@ def the_default_socket_serves_http_to_its_own_clients_only(run):
     check_equal(call(agent, "members")["Members"][0]["Tags"]["a"], "b", "JSON lines afterwards")
 
     # The agent passes these clients to its HTTP thread through a socket that has no file permissions.
+    links = set()
     try:
-        links = {os.path.realpath(each) for each in pathlib.Path(f"/proc/{agent.process.pid}/fd").iterdir()}
+        for descriptor in pathlib.Path(f"/proc/{agent.process.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):  # the agent has just closed a client's connection
+                links.add(os.readlink(descriptor))
     except PermissionError as error:
         raise Skipped("HTTP works, but finding the agent's internal socket needs CAP_SYS_PTRACE") from error
     rows = [line.split() for line in pathlib.Path("/proc/net/unix").read_text().splitlines()]
