@@ -19,8 +19,10 @@ if [ -n "${CMAKE_BUILD_PARALLEL_LEVEL:-}" ]; then
 fi
 
 # The largest compiler process takes 1.6 GiB in the release build, and 0.8 GiB in clang's quick build.
+# CMake may have rejected an installed clang, so its cache says which compiler the build uses.
 job_mib=1700
-if [ "$preset" = quick ] && command -v clang++ >/dev/null; then
+cache=$(dirname "$0")/../../build/quick/CMakeCache.txt
+if [ "$preset" = quick ] && grep -qs '^CMAKE_CXX_COMPILER:.*[=/]clang++[^/]*$' "$cache"; then
     job_mib=900
 fi
 

@@ -34,9 +34,18 @@ class Jobs(ScriptTest):
         self.assertEqual(self.jobs(), (0, "8\n"))
 
     def test_the_available_memory_bounds_the_jobs(self) -> None:
-        for gib, preset, jobs in ((2, "release", 1), (4, "release", 2), (2, "quick", 2)):
+        for gib, preset, jobs in ((2, "release", 1), (4, "release", 2)):
             self.set_available(gib)
             self.assertEqual(self.jobs(preset), (0, f"{jobs}\n"))
+
+    def test_only_a_quick_build_that_uses_clang_gets_more_jobs(self) -> None:
+        self.set_available(4)
+        self.assertEqual(self.jobs("quick"), (0, "2\n"))
+        for compiler, jobs in (("/usr/bin/clang++", 4), ("/usr/bin/clang++-19", 4), ("/usr/bin/c++", 2)):
+            self.write("build/quick/CMakeCache.txt",
+                       f"CMAKE_CXX_COMPILER:FILEPATH={compiler}\nMUSTER_CLANG:FILEPATH=/usr/bin/clang++\n")
+            self.assertEqual(self.jobs("quick"), (0, f"{jobs}\n"), compiler)
+            self.assertEqual(self.jobs("release"), (0, "2\n"), compiler)
 
     def test_too_little_memory_gives_one_job_and_a_warning(self) -> None:
         self.set_available(1)
