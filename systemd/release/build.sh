@@ -91,12 +91,14 @@ for arch; do
     unpack_packages "$arch" "$packages"
     build_programs "$arch" "$packages" "$tree/bin"
     cp -r "$work"/installed/usr/local/lib/{systemd,sysusers.d} "$tree/lib/"
-    cp -r "$work/installed/usr/local/share" "$tree/"
+    cp -r "$work"/installed/usr/local/{libexec,share} "$tree/"
     cp LICENSE "$tree/share/doc/muster/"
     bash systemd/release/notices.sh static >"$tree/share/doc/muster/THIRD-PARTY"
     # Without entries for folders, unpacking into /usr/local leaves its owners, modes and links alone.
-    env -C "$work" find "$name" ! -type d | LC_ALL=C sort |
-        tar -C "$work" --owner=0 --group=0 --numeric-owner "--mtime=@$SOURCE_DATE_EPOCH" -T - -czf "$dist/$name.tar.gz"
+    # The folder of the units' scripts is the exception, because its mode must not depend on the umask.
+    env -C "$work" find "$name" ! -type d -o -path "$name/libexec/muster" | LC_ALL=C sort |
+        tar -C "$work" --owner=0 --group=0 --numeric-owner "--mtime=@$SOURCE_DATE_EPOCH" --no-recursion -T - \
+            -czf "$dist/$name.tar.gz"
     bash systemd/release/image.sh "$arch" "$version" "$tree/bin" "$packages" "$dist/$name.oci.tar"
 done
 

@@ -32,7 +32,7 @@ start() {
 
 reload() {
     local command
-    command=$(sed -n 's,@bindir@,/usr/bin,g; s/[$][$]/$/g; s/^ExecReload=//p' "$unit")
+    command=$(sed -n 's,@bindir@,/usr/bin,g; s,@libexecdir@,/mnt/systemd/libexec,g; s/^ExecReload=//p' "$unit")
     MAINPID=$(cat "$pid_file") sh -c "$command" >>"$log" 2>&1 && return
     echo "Job for musterd.service failed: see journalctl -u musterd" >&2
     return 1

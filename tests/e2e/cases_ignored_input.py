@@ -1,7 +1,6 @@
 """Input that the agent ignores is reported."""
 import json
 import re
-import shlex
 from pathlib import Path
 
 from harness.agents import BINARIES, ROOT, run_in
@@ -59,13 +58,8 @@ def removing_a_tag_that_is_not_set_warns_and_succeeds(run):
 
 @case()
 def the_hook_unit_reports_shell_syntax_in_its_environment_file(run):
-    unit = Path(ROOT, "systemd/musterd-hook@.service.in").read_text().replace("\\\n", " ")
-    command = re.search("^ExecStartPre=-(.*)", unit, re.MULTILINE)[1]
-    for written, meant in (("$$", "$"), ("\\\\", "\\"), ("%i", "h"), ("/etc/muster/hooks.d/", "")):
-        command = command.replace(written, meant)
-
     def log() -> str:
-        done = run_in(None, *shlex.split(command), cwd=run.directory)
+        done = run_in(None, "sh", Path(ROOT, "systemd/libexec/check-hook-env"), "h.env", cwd=run.directory)
         check_equal((done.returncode, done.stderr), (0, ""), "the outcome")
         return done.stdout
 

@@ -43,6 +43,7 @@ example=$root/share/doc/muster/examples/musterd.toml
 expect "the unit starts what was installed" grep -q '^ExecStart=/usr/bin/musterd ' "$unit"
 expect "the hooks' unit watches with what was installed" \
     grep -q '^ */usr/bin/muster watch ' "$(dirname "$unit")/musterd-hook@.service"
+expect "no unit contains a shell program" bash -c "! grep -E '^[^#]*sh +-[a-z]*c' '$root'/lib/systemd/system/*"
 # Without OOMPolicy=continue, systemd stops the whole unit with SIGTERM, and the host leaves the cluster.
 for each in "$unit" "$(dirname "$unit")/musterd-hook@.service"; do
     expect "a hook that runs out of memory does not end ${each##*/}" grep -qx OOMPolicy=continue "$each"

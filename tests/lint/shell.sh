@@ -10,4 +10,9 @@ mapfile -t scripts < <({ find tests daemon cli agent docs systemd .ci -name '*.s
 if ! shellcheck --shell=bash --severity=warning --exclude=SC1091,SC2154,SC2034 "${scripts[@]}"; then
     exit 1
 fi
-verdict "${#scripts[@]} scripts"
+# The units' scripts run under any sh, some as root, so every finding counts.
+mapfile -t installed < <(find systemd -path 'systemd/libexec/*' -type f)
+if [ "${#installed[@]}" != 0 ] && ! shellcheck --shell=sh "${installed[@]}"; then
+    exit 1
+fi
+verdict "$((${#scripts[@]} + ${#installed[@]})) scripts"

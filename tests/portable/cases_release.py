@@ -1,6 +1,7 @@
 """The release files: their contents, and agents that run from them."""
 import base64
 import os
+import re
 import shutil
 import signal
 import zipfile
@@ -46,6 +47,12 @@ def the_tarballs_have_the_unit_the_man_pages_and_the_licences(run):
               "the unit starts the program in /usr/local")
         for path in ("lib/sysusers.d/muster.conf", "share/man/man8/musterd.8", "share/doc/muster/LICENSE"):
             check((root / path).is_file(), f"{path} is missing for {arch}")
+        units = "".join(unit.read_text() for unit in root.glob("lib/systemd/system/*"))
+        check_equal(set(re.findall(r"/usr/local/libexec/muster/(\S+)", units)),
+                    {script.name for script in root.glob("libexec/muster/*")}, "the scripts that the units call")
+        listing = output_of("tar", "--numeric-owner", "-tvf", release_file(f"*-{arch}.tar.gz")).splitlines()
+        check_equal({tuple(line.split()[:2]) for line in listing if "/libexec/" in line},
+                    {("drwxr-xr-x", "0/0"), ("-rwxr-xr-x", "0/0")}, "the modes and owners of the scripts")
         check_notices(root, LINKED_STATICALLY)
 
 

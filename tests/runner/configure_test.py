@@ -1,6 +1,7 @@
 """Tests of the build without a preset. They configure the project, but compile none of it."""
 import json
 import platform
+import re
 import shlex
 import shutil
 import unittest
@@ -60,15 +61,20 @@ class Compilers(ProjectTest):
 
 
 class InstallFolders(ProjectTest):
-    def install(self, folder: str, prefix: str) -> None:
+    def install(self, folder: str, prefix: str, umask: str = "022") -> None:
         """Runs the install rules of one source folder, with a new `stage` as the root."""
-        self.succeed(f"rm -rf stage; DESTDIR=$PWD/stage cmake --install build/{folder} --prefix {prefix}")
+        self.succeed(f"rm -rf stage; umask {umask}; "
+                     f"DESTDIR=$PWD/stage cmake --install build/{folder} --prefix {prefix}")
 
-    def check_units(self, prefix: str, bindir: str) -> None:
-        self.install("systemd", prefix)
+    def check_units(self, prefix: str, bindir: str, libexecdir: str, umask: str) -> None:
+        self.install("systemd", prefix, umask)
         for unit, start in (("musterd", "ExecStart="), ("musterd-hook@", "    ")):
             text = (self.folder / f"stage{prefix}/lib/systemd/system/{unit}.service").read_text()
             self.assertIn(f"\n{start}{bindir}/muster", text)
+            scripts = re.findall(r"(?m)^Exec\w+=[-+]?/bin/sh (\S+)", text)
+            self.assertEqual([str(Path(script).parent) for script in scripts], [f"{libexecdir}/muster"] * 2)
+            for path in (*scripts, f"{libexecdir}/muster", libexecdir):
+                self.assertEqual(self.bash(f"stat -c %a stage{path}"), (0, "755\n"), path)
 
     def check_zsh(self, prefix: str, expected: str) -> None:
         for name in ("muster", "completions/_muster", "completions/muster.bash", "completions/muster.fish"):
@@ -83,7 +89,7 @@ class InstallFolders(ProjectTest):
 
     def test_relative_folders_follow_the_prefix_of_the_installation(self) -> None:
         self.configure("-DCMAKE_SKIP_RPATH=ON -DCMAKE_INSTALL_LIBDIR=lib")
-        self.check_units("/opt/m", "/opt/m/bin")
+        self.check_units("/opt/m", "/opt/m/bin", "/opt/m/libexec", umask="077")
         self.check_pkg_config("${pcfiledir}/../../", "${prefix}/include", "${prefix}/lib")
         self.check_zsh("/usr/local", "/usr/local/share/zsh/site-functions")
         searched = "vendor-completions" if Path("/etc/debian_version").exists() else "site-functions"
@@ -92,7 +98,7 @@ class InstallFolders(ProjectTest):
     def test_absolute_folders_get_no_prefix(self) -> None:
         self.configure("-DCMAKE_SKIP_RPATH=ON -DCMAKE_INSTALL_PREFIX=/opt/m -DCMAKE_INSTALL_BINDIR=/opt/m/sbin "
                        "-DCMAKE_INSTALL_LIBDIR=/opt/lib -DCMAKE_INSTALL_INCLUDEDIR=/opt/include "
-                       "-DCMAKE_INSTALL_DATADIR=/opt/share")
-        self.check_units("/opt/m", "/opt/m/sbin")
+                       "-DCMAKE_INSTALL_DATADIR=/opt/share -DCMAKE_INSTALL_LIBEXECDIR=/opt/helpers")
+        self.check_units("/opt/m", "/opt/m/sbin", "/opt/helpers", umask="000")
         self.check_pkg_config("/opt/m", "/opt/include", "/opt/lib")
         self.check_zsh("/opt/m", "/opt/share/zsh/site-functions")

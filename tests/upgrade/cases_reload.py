@@ -12,15 +12,15 @@ from releases import case_for_each_release
 @case_for_each_release(needs="muster")
 def the_unit_reloads_a_released_agent_and_fails_on_a_typo(run, previous):
     agent = use(run.cluster().add("muster", config=""), previous).start()
-    [command] = re.findall(r"(?m)^ExecReload=(.*)", Path(ROOT, "systemd/musterd.service.in").read_text())
-    command = re.sub(r"@bindir@/(\w+)", lambda program: TODAY[program[1]], command)
+    script = Path(ROOT, "systemd/libexec/reload").read_text()
+    script = re.sub(r"\$bindir/(\w+)", lambda program: TODAY[program[1]], script)
     for written, meant in (("/etc/muster/musterd.toml", agent.config), ("/run/muster/muster.sock", agent.socket),
-                           ("/run/muster/*", ""), ("$$", "$")):
-        command = command.replace(written, meant)
+                           ("/run/muster/*", "")):
+        script = script.replace(written, meant)
 
     def reload(text):
         Path(agent.config).write_text(text)
-        return subprocess.run(command, shell=True, capture_output=True, text=True, timeout=30,
+        return subprocess.run(script, shell=True, capture_output=True, text=True, timeout=30,
                               env=ENVIRONMENT | {"MAINPID": str(agent.process.pid)})
 
     done = reload('[tag]\nzone = "a"\n')
