@@ -1,17 +1,19 @@
 #!/bin/bash
 # Runs the README's two commands on a copy of this checkout, in a bare Debian made with debootstrap.
 # Prints the wall and CPU time of each, including the installation of its packages.
-# It needs root and a Debian mirror. It builds everything, so no suite of tests/run.sh includes it.
+# It needs root and a Debian mirror. It builds everything, so only tests/run.sh --full includes it.
 set -euo pipefail
 
 usage() {
     cat >&2 <<'END'
-usage: tests/install/bare_debian.sh 12|13 [--keep FOLDER] [--user | --ccache FOLDER] [-- COMMAND...]
+usage: tests/install/bare_debian.sh 12|13 [--keep FOLDER] [--user | --ccache FOLDER] [--like-docker]
+                                    [-- COMMAND...]
 
   --keep FOLDER     Keep the system in FOLDER, and reuse its packages and build in the next run.
                     FOLDER must be new, empty or from an earlier run with the same release.
   --user            Run as an ordinary user, who installs packages through sudo.
   --ccache FOLDER   Install ccache first, and let it use this existing cache of the host.
+  --like-docker     Run with Docker's default capabilities, and without namespaces and mounts.
   -- COMMAND...     Run this command in the copy instead of the README's commands.
 
 MUSTER_MIRROR overrides the mirror, which is otherwise the one that this host's apt uses.
@@ -33,12 +35,12 @@ shift
 folder=
 cache=
 user=
+like_docker=
 while [ "$#" != 0 ]; do
-    if [ "$1" = --user ]; then
-        user=tester
-        shift
-        continue
-    fi
+    case $1 in
+        --user) user=tester; shift; continue ;;
+        --like-docker) like_docker=/usr/local/bin/like_docker; shift; continue ;;
+    esac
     [ -n "${2:-}" ] || usage
     case $1 in
         --keep) folder=$(realpath -m -- "$2") ;;
@@ -91,9 +93,14 @@ home=/root
 [ -z "$user" ] || home=/home/$user
 bash tests/support/snapshot.sh "$root$home/muster"
 
+if [ -n "$like_docker" ]; then
+    install_packages build
+    cc -static -O -Wall -Wextra -o "$root$like_docker" tests/install/like_docker.c
+fi
+
 as_user=()
 inside() {
-    in_debian ${cache:+--share "$cache"} "$root" "${as_user[@]}" env --chdir="$home/muster" \
+    in_debian ${cache:+--share "$cache"} "$root" ${like_docker:+"$like_docker"} "${as_user[@]}" env --chdir="$home/muster" \
         ${CMAKE_BUILD_PARALLEL_LEVEL:+"CMAKE_BUILD_PARALLEL_LEVEL=$CMAKE_BUILD_PARALLEL_LEVEL"} \
         ${cache:+CCACHE_DIR=/mnt} ${MUSTER_PATIENCE:+"MUSTER_PATIENCE=$MUSTER_PATIENCE"} "$@" 9>&-
 }
@@ -126,6 +133,6 @@ for script in daemon/demo.sh tests/run.sh; do
     read -r wall user_cpu system_cpu <"$folder/time"
     summary+=$'\n'"bash $script: $result, $wall s wall, $((user_cpu + system_cpu)) s CPU"
 done
-echo "# The README's commands on Debian $release, as ${user:-root}, with $(nproc) cores:$summary"
+echo "# The README's commands on Debian $release, as ${user:-root}${like_docker:+ like in Docker}, with $(nproc) cores:$summary"
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

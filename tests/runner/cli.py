@@ -77,8 +77,9 @@ def choose_steps(options: argparse.Namespace) -> list[Step]:
         return selection.with_needs(suites.STYLE, suites.STEPS)
     if options.changed:
         return selection.with_needs(affected_suites(), suites.STEPS)
-    names = suites.DEEP if options.deep else suites.FULL if options.full else suites.QUICK
-    return selection.with_needs(names, suites.STEPS)
+    if options.full or options.deep:
+        return selection.with_needs(suites.DEEP if options.deep else suites.FULL, suites.extended())
+    return selection.with_needs(suites.QUICK, suites.STEPS)
 
 
 def patience() -> float:

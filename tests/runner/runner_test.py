@@ -13,7 +13,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from unittest import mock
 
-from . import scheduler, selection, suites
+from . import cli, scheduler, selection, suites
 from .job import JobOptions
 from .report import Reporter
 from .step import ROOT, Load, Status, Step
@@ -203,6 +203,15 @@ class Selection(unittest.TestCase):
         for file in (*scripts, "daemon/demo.sh", "tests/e2e/cases_http_bursts.py", "tests/interop/harness/cases.py"):
             self.assertIn("unprivileged", selection.affected([file], suites.STEPS), file)
         self.assertNotIn("unprivileged", selection.affected(["tests/systemd/cases.py"], suites.STEPS))
+
+    def test_only_full_and_deep_runs_build_in_a_bare_debian(self):
+        def chosen(*arguments):
+            with mock.patch.object(cli, "affected_suites", return_value=["unprivileged"]):
+                [suite] = [each for each in cli.choose_steps(cli.parse(arguments)) if each.name == "unprivileged"]
+            return "--full" in suite.command, suite.online
+
+        for argument, expected in (("--full", True), ("--deep", True), ("--changed", False), ("unprivileged", False)):
+            self.assertEqual(chosen(argument), (expected, expected), argument)
 
     def test_every_path_in_the_table_matches_a_file(self):
         folders = [path for path in ROOT.iterdir() if path.name not in ("build", ".git")]

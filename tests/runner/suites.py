@@ -214,7 +214,8 @@ STEPS = (
          packages=("build", "unit", "clang", "tidy", "git"), counts_cases=True),
 
     # Last, because they wait until nothing else runs.
-    Step("unprivileged", "the demo and the quick suites as the user nobody", bash("tests/support/unprivileged.sh"),
+    Step("unprivileged", "the README's commands as nobody; in --full, also like in Docker",
+         bash("tests/support/unprivileged.sh"),
          Load.ALONE, 30, needs=("quick-tests", "serf"), packages=("demo", "harness", "faults", "lint"),
          counts_cases=True, needs_root=True, pattern="demo, or a quick suite", paths=README_COMMANDS),
     download("etcd", "etcd-server"),
@@ -234,6 +235,15 @@ FULL = ("compat-release", "e2e", "interop", "systemd", "systemd-13", "package", 
         "consul", "bench", "released", "e2e-main-asan", "unprivileged", "latest-unit", "latest", *STYLE)
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")
+
+
+def extended() -> list[Step]:
+    """Returns the table of --full and --deep, in which `unprivileged` has a part that is too slow for CI."""
+    steps = {step.name: step for step in STEPS}
+    suite = steps["unprivileged"]
+    steps[suite.name] = dataclasses.replace(suite, command=(*suite.command, "--full"), limit_minutes=90, online=True,
+                                            packages=(*suite.packages, "bootstrap"))
+    return list(steps.values())
 
 
 def is_test_program(name: str) -> bool:

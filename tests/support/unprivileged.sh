@@ -1,6 +1,7 @@
 #!/bin/bash
-# unprivileged.sh [demo|SUITE]: runs the README's two commands, the demo and the quick suites, as the
-# user nobody. Needs root.
+# unprivileged.sh [demo|SUITE|--full]: runs the README's two commands, the demo and the quick suites, as
+# the user nobody. Needs root. With --full, root then runs them in a bare Debian 13 with Docker's
+# restrictions, which needs a Debian mirror and builds everything again.
 #
 # That user gets a copy of the quick build, so that it compiles nothing. The mounts that give it access
 # are private, so nothing changes for other processes.
@@ -46,6 +47,22 @@ run() {
         return 1
     fi
 }
+
+if [ "${1:-}" = --full ]; then
+    log=$(mktemp)
+    trap 'rm -f "$log"' EXIT
+    passed=0 failed=0 skipped=0 status=0
+    # part COMMAND...: runs the command, and adds the counts of its last line to the totals.
+    part() {
+        "$@" | tee "$log" || if [ "$?" = 77 ]; then skipped=$((skipped + 1)); else status=1; fi
+        [[ $(tail -n 1 "$log") =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed(,\ ([0-9]+)\ skipped)?$ ]] || return 0
+        passed=$((passed + BASH_REMATCH[1])) failed=$((failed + BASH_REMATCH[2])) skipped=$((skipped + BASH_REMATCH[4]))
+    }
+    part unshare --net sh -c 'ip link set lo up && exec bash tests/support/unprivileged.sh'
+    part bash tests/install/bare_debian.sh 13 --like-docker
+    echo "$passed passed, $failed failed, $skipped skipped"
+    exit "$status"
+fi
 
 home=$(mktemp -d /var/tmp/muster-unprivileged.XXXXXX)
 trap 'rm -rf "$home"' EXIT
