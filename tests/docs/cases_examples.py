@@ -385,7 +385,7 @@ def the_leader_examples_end_when_their_agent_is_gone(hosts):
         programs = [hosts.begin("n1", f"{command} >> /run/{absence}.log")[0] for command in ("python3 app.py", "./app")]
         hosts.until("n1", f"grep -c 'leading in term' /run/{absence}.log | grep -x 2")
         hosts.perform(f"{absence} n1")
-        wait_until(lambda: all(each.poll() is not None for each in programs), 60, f"the programs' end after `{absence}`")
+        wait_until(lambda: all(each.poll() is not None for each in programs), 60, f"their end after `{absence}`")
         hosts.perform("start n1")
 
 

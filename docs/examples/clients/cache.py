@@ -26,9 +26,9 @@ def serve_here(method: str, key: str, value: bytes) -> tuple[int, bytes]:
     return (404, b"no such key\n") if found is None else (200, found)
 
 
-def report_health(method: str, _key: str, _value: bytes) -> tuple[int, bytes]:
+def report_health(method: str, key: str, value: bytes) -> tuple[int, bytes]:
     """Does not consult the ring, because this host enters the ring only after the check has passed."""
-    return (200, b"ok\n") if method == "GET" else (405, b"this path is not a key\n")
+    return (200, b"ok\n") if method == "GET" else (405, f"{key} is not a key\n".encode())
 
 
 def drop_moved_keys(live: muster.LiveRing) -> None:
