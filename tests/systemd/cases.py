@@ -15,6 +15,7 @@ import credentials
 import one_host
 import recipes
 import runtimes
+import scripts
 import tour
 from machines import RELEASES, Failed, Machine, base_root, debian, make_bridge, output_of, wait_until
 
@@ -659,7 +660,7 @@ def enrolled(w):
         each.run("muster", "wait", "--members", "3", "--timeout", "30s")
 
 
-CASES += credentials.CASES
+CASES += credentials.CASES + scripts.CASES
 case("the README's tour works after the install guide, also where the agent already runs")(tour.follow)
 case("a unit that is ordered after the agent reads the cluster's view despite a late link")(tour.start_behind_late_link)
 
@@ -681,9 +682,15 @@ def main():
     parser.add_argument("--build", default="build/release")
     parser.add_argument("--debian", choices=RELEASES)
     parser.add_argument("--one-host", action="store_true")
+    parser.add_argument("--only", metavar="TEXT")
     parser.add_argument("--keep", action="store_true")
     parser.add_argument("--prepare", action="store_true", help="make what needs the network, and end")
     options = parser.parse_args()
+    cases = one_host.CASES + ([] if options.one_host else CASES)
+    if options.only:
+        cases = [CASES[0], *(each for each in CASES[1:] if options.only in each[0])]
+        if len(cases) == 1 or options.one_host:
+            parser.error("--only takes part of the name of a case of the cluster, and excludes --one-host")
     passed = failed = 0
     try:
         world = World(options)
@@ -699,7 +706,7 @@ def main():
         began = time.monotonic()
         world.start(machines)
         print(f"the machines run {world.release} ({time.monotonic() - began:.1f} s)", flush=True)
-        for what, function in one_host.CASES + ([] if options.one_host else CASES):
+        for what, function in cases:
             began = time.monotonic()
             try:
                 function(world)
