@@ -21,7 +21,8 @@ from stored_data import TIMEOUT, checksum, copy_data, data_directory, hook_statu
 FIXTURE_SHA256 = {"77ef786f": "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3256a3c80b640afb",
                   "d49eb274": "acf27553882872de7523dbe20846eab16fc3c0f11d68340b36775da73e219ac9",
                   "089bf901": "7e899b9233fb2d77fb1f80989c7cb62feedabc7ad8865b5ff9a07ee29f5527e3",
-                  "70fead42": "588fdfce50c1cc21d1ec07a737327db2860f04fe5029ae8f4897227ed889bb02"}
+                  "70fead42": "588fdfce50c1cc21d1ec07a737327db2860f04fe5029ae8f4897227ed889bb02",
+                  "62f54099": "4b3ebd7b3d83eb2ed042202bc756605496e4c97806b0dd9c047f2951ef90de5c"}
 FixtureCase = Callable[[Run, Path], None]
 
 

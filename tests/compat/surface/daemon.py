@@ -31,6 +31,12 @@ def collect_commands(run: Run, surface: Surface) -> None:
     }
     for name, arguments in commands.items():
         surface.add(f"musterd {name}", f"exit {run_in(None, *musterd, *arguments).returncode}")
+    write_file(run, "keyring", "not a keyring")
+    done = run_in(None, *musterd, "--validate", env=ENVIRONMENT | {"MUSTER_CREDENTIAL_COPIES": run.directory})
+    surface.add("musterd with an invalid keyring in $MUSTER_CREDENTIAL_COPIES", f"exit {done.returncode}")
+    done = run_in(None, BINARIES["muster"], f"--api={run.directory}/unused.sock", "watch", "--shutdown-grace=1s",
+                  "--shutdown-grace=2s", "--", "true")
+    surface.add("muster watch with a repeated --shutdown-grace and no agent", f"exit {done.returncode}")
     for program in ("musterd", "muster"):
         output = run_in(None, BINARIES[program], "--version").stdout
         surface.add(f"output of {program} --version", repr(re.sub(r"\d+", "N", output)))
