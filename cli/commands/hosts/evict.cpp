@@ -33,11 +33,12 @@ std::vector<Bytes> hosts_in(const Admin& admin, hosts::HostState state) {
 class KeyChangeRun {
 public:
     KeyChangeRun(const KeyChange& change, const Context& context, Admin& admin,
-                 api::LeaderReply election)
+                 api::LeaderReply election, bool is_member)
         : change_(change),
           context_(context),
           admin_(admin),
           election_(std::move(election)),
+          is_member_(is_member),
           first_key_(admin.status().key) {}
 
     Result<ExitStatus> run() {
@@ -72,12 +73,13 @@ private:
         const auto was_invited = [&](const hosts::List& list) {
             return list.contents.counter(name) > 0;
         };
-        if (name.empty() || std::any_of(admin_.lists().begin(), admin_.lists().end(), was_invited))
+        if (name.empty() || is_member_ ||
+            std::any_of(admin_.lists().begin(), admin_.lists().end(), was_invited)) {
             return {};
-        if (is_in(name, hosts_in(admin_, hosts::HostState::Unlisted)))
-            return {};
+        }
         return Error{"no host named '" + name +
-                     "' was ever invited, or is a member (see `muster hosts`)"};
+                     "' was ever invited, or is a member (see `muster hosts`; to lock out every "
+                     "host that is not invited, run `muster keys rotate`)"};
     }
 
     // These are only warnings, because an intruder can cause each of them.
@@ -221,6 +223,7 @@ private:
     const Context& context_;
     Admin& admin_;
     const api::LeaderReply election_;
+    const bool is_member_;  // the agent lists the host to evict, with any status
     const Bytes first_key_;
     bool has_published_ = false;
 };
@@ -248,10 +251,18 @@ ExitStatus KeyChange::run(const Context& context, Client& client) const {
     Result<Admin> admin = Admin::open(context, client, admin_key, {.refresh = true, .wait = true});
     if (!admin)
         return context.fail(admin.error());
+    // The reply about the hosts omits a member that has left and is not in the host list.
+    const Result<api::MembersReply> members = client.members();
+    if (!members)
+        return context.fail(members.error());
+    const bool is_member = std::any_of(members->members.begin(), members->members.end(),
+                                       [this](const auto& each) { return each.name == evicted; });
     // An agent without an election has no voters to warn about.
     const Result<api::Outcome<api::LeaderReply>> election = client.exchange(commands::leader);
     const Result<ExitStatus> status =
-        KeyChangeRun(*this, context, *admin, election ? election->reply : api::LeaderReply()).run();
+        KeyChangeRun(*this, context, *admin, election ? election->reply : api::LeaderReply(),
+                     is_member)
+            .run();
     return status ? *status : context.fail(status.error());
 }
 
