@@ -11,6 +11,7 @@ add_library(muster_daemon STATIC
     config/flags.cpp
     config/help.cpp
     config/hook_tables.cpp
+    config/key_variables.cpp
     config/keyring_source.cpp
     config/load.cpp
     config/normalize.cpp

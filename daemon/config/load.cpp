@@ -16,6 +16,7 @@
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/hook_tables.h"
+#include "daemon/config/key_variables.h"
 #include "daemon/config/keyring_source.h"
 #include "daemon/config/normalize.h"
 #include "daemon/config/origin.h"
@@ -484,7 +485,15 @@ private:
                 return keyring;
             };
         }
-        if (auto result = find_keys(out_.settings, recording); !result) {
+        Result<void> result = find_keys(out_.settings, recording);
+        // Other actions often run in a shell that lacks the agent's variables.
+        if (out_.action == LoadedConfig::Action::Run && out_.errors.empty()) {
+            note_key_variables(out_.settings, origins_, /*has_config_flag=*/!flags_.config.empty(),
+                               environment_);
+            if (auto kept = check_key_variable(out_.settings, environment_); !kept)
+                result = std::move(kept);
+        }
+        if (!result) {
             out_.only_keyring_failed =
                 out_.errors.empty() && !out_.settings.agent.keyring_file.empty();
             out_.errors.push_back(result.error().text);

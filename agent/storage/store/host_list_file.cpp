@@ -46,7 +46,7 @@ Error missing_identity_error(const std::string& directory, const std::string& me
     return Error{
         "this host was enrolled, but its identity is missing: start the agent with "
         "`systemctl start musterd`, which passes /etc/credstore/musterd.identity, or name the "
-        "file with --identity or the key `identity` "
+        "file with --identity, MUSTER_IDENTITY or the key `identity` "
         "(if the file is lost, run `muster invite " +
         member +
         "` on a member and `muster enrol` here, but if `muster hosts` lists this host under "

@@ -7,6 +7,7 @@ muster_test(daemon_tests
     hook_tables_test.cpp
     import_serf_test.cpp
     journal_options_test.cpp
+    key_variables_test.cpp
     keyring_source_test.cpp
     load_test.cpp
     sd_notify_test.cpp
