@@ -445,7 +445,8 @@ void Cluster::receive_event(TimePoint now, BytesView message, Output& out) {
                    {event->ltime, Bytes(event->name), Bytes(event->payload.value_or(BytesView())),
                     event->coalesce},
                    out.user_events);
-    out.broadcasts.push_back({Tier::Event, no_broadcast, Bytes(message)});
+    if (!buffers_.withholds_events())  // otherwise the sender may be of the former cluster
+        out.broadcasts.push_back({Tier::Event, no_broadcast, Bytes(message)});
 }
 
 void Cluster::merge_events(TimePoint now, const PushPull& state, Output& out) {

@@ -174,6 +174,16 @@ public:
     // User events older than this predate the local join and are ignored.
     LamportTime min_event_time() const { return buffers_.min_event_time(); }
 
+    // ---- the user events of an earlier identity; see EventBuffers ----
+
+    void set_former_events(std::vector<EventDigest> digests, bool all) {
+        buffers_.set_former_events(std::move(digests), all);
+    }
+    const std::vector<EventDigest>& former_events() const { return buffers_.former_events(); }
+    void withhold_events() { buffers_.withhold_events(); }
+    bool withholds_events() const { return buffers_.withholds_events(); }
+    void release_events(EventStart start) { buffers_.release_events(start); }
+
 private:
     // Applies an intent, or buffers it if the member is unknown. Returns true if it should be
     // rebroadcast.

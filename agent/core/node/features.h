@@ -49,6 +49,7 @@ struct FeatureSnapshot {
     Bytes inherited_data = {};    // see data::Inheritance::save(); set by the node's owner
     Bytes roster = {};            // see services::Roster::save()
     Bytes host_addresses = {};    // see hosts::encode_addresses()
+    Bytes former_events = {};     // see FormerEvents::save(); empty if an older version wrote it
     Bytes awaited_settings = {};  // not empty if KvDriver was still waiting for them
 };
 

@@ -25,6 +25,7 @@ constexpr BlobTable blob_tables[] = {
     {"inherited_data", "keys", &Snapshot::inherited_data},
     {"seeds", "seeds", &Snapshot::seeds},
     {"host_addresses", "addresses", &Snapshot::host_addresses},
+    {"former_events", "state", &Snapshot::former_events},
     {"awaited_settings", "state", &Snapshot::awaited_settings},
 };
 

@@ -25,6 +25,13 @@ struct EventKey {
     bool operator==(const EventKey&) const = default;
 };
 
+// How a node that has withheld its events continues (docs/internals/events.md, "A new identity").
+enum class EventStart : std::uint8_t {
+    Continue,  // it has stayed in its cluster, so its clock is the cluster's
+    CatchUp,   // it takes a peer's clock, and delivers the earlier events that it has not seen
+    Skip,      // it takes a peer's clock, and ignores all earlier events
+};
+
 class EventBuffers {
 public:
     // The arguments are the number of Lamport times that each buffer covers.
@@ -51,6 +58,20 @@ public:
     // non-const call.
     void fill(PushPull& state) const;
 
+    // ---- former events: those that the node got under an earlier identity ----
+
+    // Makes restore() leave these events out of `delivered`. With `all`, it buffers none of the
+    // others either, and they become former events too. Call it before restore().
+    void set_former_events(std::vector<EventDigest> digests, bool all);
+    // Returns the former events that the next restore() may be given.
+    const std::vector<EventDigest>& former_events() const { return former_; }
+    // Leaves the events and their clock out of push/pulls, because they may be another cluster's.
+    void withhold_events() { withheld_.emplace(); }
+    bool withholds_events() const { return withheld_.has_value(); }
+    // Ends that: at once with EventStart::Continue, and otherwise at the next peer's clock.
+    // REQUIRES: withholds_events()
+    void release_events(EventStart start);
+
     LamportTime event_time() const { return event_clock_.time(); }
     LamportTime query_time() const { return query_clock_.time(); }
     // Returns the query time to save in the snapshot. Beacons do not advance it, because each would
@@ -74,6 +95,8 @@ private:
 
     // Witnesses the event's time. Returns true if the event is new and was buffered.
     bool record_event(LamportTime ltime, BytesView name, BytesView payload);
+    // Replaces the event clock with a peer's, which may be lower, and empties the event buffer.
+    void restart_events_at(LamportTime clock);
 
     LamportClock event_clock_;
     LamportClock query_clock_;
@@ -82,6 +105,10 @@ private:
     SeenEvents seen_;
     Events events_;
     Queries queries_;
+    std::vector<EventDigest> former_;
+    bool are_all_former_ = false;
+    std::optional<std::vector<EventDigest>> withheld_;  // the events since withhold_events()
+    std::optional<EventStart> awaited_start_;           // set only together with `withheld_`
 };
 
 // Witnesses a clock value from a push/pull. The sender has not used that value yet, so `clock`

@@ -40,6 +40,7 @@ HostDriver::HostDriver(const Core& core, const NodeConfig& config, Random random
       request_timeout_(config.swim.tcp_timeout),
       random_(random),
       current_(identity_ ? hosts::open_list(config.host_list, identity_->host_key) : std::nullopt),
+      former_events_(core, config, current_.list().has_value()),
       has_foreign_list_(!config.host_list.empty() && !current_.list()) {
     if (!list())
         return;
@@ -191,6 +192,7 @@ void HostDriver::on_join_requested(TimePoint now, std::span<const Endpoint> peer
 
 void HostDriver::save(Snapshot& snapshot) const {
     snapshot.host_addresses = hosts::encode_addresses(addresses_);
+    snapshot.former_events = former_events_.save();
 }
 
 // ---- whom to ask ----
@@ -496,6 +498,8 @@ void HostDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects&
     may_list_evicted_ =
         may_list_evicted_ || std::any_of(touched.begin(), touched.end(),
                                          [this](const Bytes& name) { return excludes(name); });
+    if (list())
+        former_events_.poll(list()->contents);
     update_keys(now, effects);
     delayed_joins_.filter(now, effects.wire.opens);
     if (held_)

@@ -12,6 +12,7 @@
 #include "agent/core/node/node.h"
 #include "agent/features/hosts/current_list.h"
 #include "agent/features/hosts/driver/delayed_joins.h"
+#include "agent/features/hosts/driver/former_events.h"
 #include "agent/features/hosts/last_addresses.h"
 #include "agent/features/hosts/reports.h"
 #include "agent/features/hosts/request_queue.h"
@@ -124,6 +125,7 @@ private:
     const Duration request_timeout_;  // that of a join, which needs the list first
     Random random_;
     hosts::CurrentList current_;
+    FormerEvents former_events_;
     hosts::Reports reports_;
     hosts::RequestQueue queue_;
     hosts::LastAddresses addresses_;

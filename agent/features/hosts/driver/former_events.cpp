@@ -1,0 +1,109 @@
+#include "agent/features/hosts/driver/former_events.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "agent/core/node/snapshot_tracker.h"
+#include "swim/wire/digest.h"
+#include "swim/wire/msgpack.h"
+
+namespace muster {
+
+namespace {
+
+struct SavedIdentity {
+    Bytes fingerprint;
+    bool is_new = false;  // the node still withheld its events
+    std::vector<cluster::EventDigest> former_events;
+};
+
+std::optional<SavedIdentity> decode_saved_identity(BytesView bytes) {
+    swim::Scratch scratch;
+    swim::MsgpackReader in(bytes, scratch);
+    SavedIdentity saved;
+    BytesView fingerprint;
+    std::size_t count = 0;
+    in.read_string(fingerprint);
+    in.read_bool(saved.is_new);
+    in.read_array(count);
+    for (; count >= 2 && !in.failed(); count -= 2) {
+        cluster::EventDigest& digest = saved.former_events.emplace_back();
+        in.read_uint(digest.ltime, cluster::max_lamport_time);
+        in.read_uint(digest.hash, UINT64_MAX);
+    }
+    saved.fingerprint = fingerprint;
+    return in.failed() ? std::nullopt : std::optional(std::move(saved));
+}
+
+Bytes identity_fingerprint(const std::optional<hosts::Identity>& identity) {
+    return identity ? swim::hmac_sha256(identity->host_key.bytes(), {"muster former events"})
+                    : Bytes();
+}
+
+}  // namespace
+
+FormerEvents::FormerEvents(const Core& core, const NodeConfig& config, bool has_list)
+    : core_(core), fingerprint_(identity_fingerprint(config.identity)) {
+    const Snapshot& snapshot = config.snapshot;
+    // An identity without seeds is from `muster init`, which never moves a host to another cluster.
+    const bool is_invited = config.identity && !config.identity->seeds.empty();
+    // Without a snapshot, nothing tells under which identity the journal got its events. This run
+    // does not restore them, and later ones must not either.
+    if (snapshot.empty() && is_invited) {
+        std::vector<cluster::EventDigest> all;
+        all.reserve(snapshot.delivered_events.size());
+        for (const cluster::IncomingEvent& event : snapshot.delivered_events)
+            all.push_back(cluster::digest_of(event.ltime, event.name, event.payload));
+        core_.cluster.set_former_events(std::move(all), /*all=*/false);
+        return;
+    }
+    // Older versions saved no fingerprint, but only their own identity opens their host list.
+    const std::optional<SavedIdentity> saved = decode_saved_identity(snapshot.former_events);
+    const bool is_new =
+        is_invited && (saved ? saved->is_new || saved->fingerprint != fingerprint_ : !has_list);
+    core_.cluster.set_former_events(saved.value_or(SavedIdentity()).former_events, is_new);
+    if (!is_new)
+        return;
+    core_.cluster.withhold_events();
+    was_withholding_ = true;
+    inviter_ = config.identity->seeds.front().plain();
+    former_members_ = hosts::decode_addresses(snapshot.host_addresses);
+    for (const cluster::SavedMember& member : snapshot.members)
+        former_members_[member.name] = member.endpoint.plain();
+}
+
+void FormerEvents::poll(const hosts::Contents& list) {
+    if (const std::optional<Endpoint> inviter = std::exchange(inviter_, std::nullopt))
+        core_.cluster.release_events(choose_start(list, *inviter));
+    if (std::exchange(was_withholding_, core_.cluster.withholds_events()) !=
+        core_.cluster.withholds_events()) {
+        core_.snapshot.mark_self_dirty();
+    }
+}
+
+// Only the inviter counts, because any other former member may have moved to this cluster first.
+cluster::EventStart FormerEvents::choose_start(const hosts::Contents& list,
+                                               const Endpoint& inviter) const {
+    const auto is_inviter = [&](const auto& member) {
+        return member.second == inviter && list.is_listed(member.first);
+    };
+    if (std::none_of(former_members_.begin(), former_members_.end(), is_inviter))
+        return cluster::EventStart::Skip;
+    return list.evictions(core_.name) > 0 ? cluster::EventStart::CatchUp
+                                          : cluster::EventStart::Continue;
+}
+
+Bytes FormerEvents::save() const {
+    Bytes out;
+    swim::write_string(fingerprint_, out);
+    swim::write_bool(core_.cluster.withholds_events(), out);
+    swim::write_array(2 * core_.cluster.former_events().size(), out);
+    for (const cluster::EventDigest& digest : core_.cluster.former_events()) {
+        swim::write_uint(digest.ltime, out);
+        swim::write_uint(digest.hash, out);
+    }
+    return out;
+}
+
+}  // namespace muster

@@ -1,0 +1,37 @@
+// FormerEvents keeps the user events that a host got under an earlier identity, or under none, out
+// of the cluster that has invited it (docs/internals/events.md, "A new identity"). It notices the
+// new identity, and decides how the cluster layer continues. Pure.
+#pragma once
+
+#include <optional>
+
+#include "agent/core/cluster/cluster.h"
+#include "agent/core/node/feature.h"
+#include "agent/core/node/node.h"
+#include "agent/features/hosts/host_list.h"
+#include "agent/features/hosts/last_addresses.h"
+
+namespace muster {
+
+class FormerEvents {
+public:
+    // `has_list` is true if the stored host list opens with the identity.
+    // REQUIRES: the cluster layer has not restored the snapshot yet.
+    FormerEvents(const Core& core, const NodeConfig& config, bool has_list);
+
+    // Call after every input, once the node has a host list.
+    void poll(const hosts::Contents& list);
+    // Returns the state for Snapshot::former_events.
+    Bytes save() const;
+
+private:
+    cluster::EventStart choose_start(const hosts::Contents& list, const Endpoint& inviter) const;
+
+    const Core core_;
+    const Bytes fingerprint_;          // of the identity; empty without one
+    std::optional<Endpoint> inviter_;  // set while a new identity waits for its host list
+    hosts::LastAddresses former_members_;
+    bool was_withholding_ = false;
+};
+
+}  // namespace muster

@@ -1,0 +1,250 @@
+// User events across a change of identity (docs/internals/events.md, "A new identity").
+#include "agent/features/hosts/driver/host_driver.h"
+#include "tests/sim/voters.h"
+#include "tests/support/keys.h"
+
+namespace muster::sim {
+namespace {
+
+using Payloads = std::vector<Bytes>;
+
+Options with_identities() {
+    Options options = musterds();
+    options.disks = true;
+    options.node.cluster.rejoin_after_leave = true;
+    return options;
+}
+
+// The admin of one cluster. `letter` selects the admin key and the first gossip key.
+class Founder {
+public:
+    Founder(Sim& sim, char letter) : id(sim.add()), sim_(sim), key_(letter) { init(letter); }
+
+    // Does what `muster init --force` and a restart do.
+    void init(char admin_letter) {
+        admin_letter_ = admin_letter;
+        contents_ = {.key = key_of(key_), .list_key = list_key(), .counters = {{sim_.name(id), 1}}};
+        sim_.config(id).identity = {sim_.name(id), host_key(id), {}};
+        sim_.config(id).host_list = *hosts::seal_list(*contents_, admin_key());
+        sim_.restart(id);
+        sim_.run_for(2s);
+    }
+    // Gives the host an identity for its next start.
+    void invite(HostId host) {
+        publish(hosts::with_host(*contents_, sim_.name(host), list_key()));
+        sim_.config(host).identity = {sim_.name(host), host_key(host), {sim_.endpoint(id)}};
+        sim_.set_seeds(host, {id});
+    }
+    HostId enrol(HostId host) {
+        invite(host);
+        start(host);
+        return host;
+    }
+    // Returns as soon as the host has joined.
+    void start(HostId host) {
+        sim_.restart(host);
+        REQUIRE(sim_.run_until([&] { return sim_.sees(host, id, Status::Alive); }, 30s));
+    }
+    void evict(HostId host) {
+        const hosts::List list = *sim_.node(id).feature<HostDriver>().list();
+        publish(hosts::with_new_key({&list, 1}, sim_.name(host), key_of(++key_), list_key()));
+        sim_.run_for(1min);
+    }
+
+    const HostId id;
+
+private:
+    static swim::Key key_of(char letter) { return test::key_of(letter, swim::max_key_size); }
+    swim::Key admin_key() const {
+        return hosts::derive_host_key(key_of(admin_letter_), "admin", 1);
+    }
+    swim::Key list_key() { return hosts::derive_host_key(admin_key(), "list", ++lists_); }
+    swim::Key host_key(HostId host) const {
+        return hosts::derive_host_key(admin_key(), sim_.name(host),
+                                      contents_->counter(sim_.name(host)));
+    }
+    void publish(const hosts::Contents& contents) {
+        contents_ = contents;
+        REQUIRE(sim_.publish_host_list(id, *hosts::seal_list(contents, admin_key())));
+        sim_.run_for(2s);
+    }
+
+    Sim& sim_;
+    char key_;
+    char admin_letter_ = 0;
+    std::uint64_t lists_ = 0;
+    std::optional<hosts::Contents> contents_;
+};
+
+void deploy(Sim& sim, HostId host, BytesView payload) {
+    REQUIRE(sim.user_event(host, "deploy", payload));
+    sim.run_for(3s);
+}
+
+// Raises the host's event clock by more than the event buffer covers.
+void race_ahead(Sim& sim, HostId host) {
+    for (int i = 0; i < 700; ++i) {
+        REQUIRE(sim.user_event(host, "tick", ""));
+        sim.run_for(100ms);
+    }
+}
+
+// Returns the payloads of the deploy events that the host has delivered in all of its runs.
+Payloads deployed(const Sim& sim, HostId host) {
+    Payloads payloads;
+    for (const cluster::IncomingEvent& event : sim.host(host).journaled_events)
+        if (event.name == "deploy")
+            payloads.push_back(event.payload);
+    return payloads;
+}
+
+TEST_CASE("Former events: a host neither brings events into its new cluster nor loses any") {
+    const std::string former = GENERATE("cluster", "alone", "evicted");
+    const bool is_far_ahead = GENERATE(false, true);
+    CAPTURE(former, is_far_ahead);
+    Sim sim{GENERATE(from_range(seeds(2))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId second = first.enrol(sim.add());
+    const HostId host = sim.add();
+    deploy(sim, first.id, "earlier");
+    if (former == "cluster")
+        Founder(sim, 'p').enrol(host);
+    else if (former == "alone")
+        sim.boot(host);
+    else
+        first.evict(first.enrol(host));
+    sim.run_for(5s);
+    if (is_far_ahead)
+        race_ahead(sim, host);
+    deploy(sim, host, "former");
+    sim.kill(host);
+
+    first.enrol(host);
+    deploy(sim, second, "joined");  // before this sender can have seen the host's clock
+    CHECK(sim.node(host).stats().missed_events == 0);
+    for (const char* payload : {"restarted", "restarted again"}) {
+        sim.run_for(2min);
+        first.start(host);
+        deploy(sim, host, payload);
+    }
+    sim.run_for(repair);
+    for (const HostId member : {first.id, second}) {
+        CHECK(deployed(sim, member) ==
+              Payloads{"earlier", "joined", "restarted", "restarted again"});
+        CHECK(sim.host(member).journaled_events.size() == 4);
+        CHECK(sim.node(member).stats().missed_events == 0);
+    }
+    CHECK(deployed(sim, host) == Payloads{"former", "joined", "restarted", "restarted again"});
+    CHECK(sim.host(host).journaled_events.back().ltime == 4);
+}
+
+TEST_CASE("Former events: a moved host skips earlier events, also if a former peer moved first") {
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    Founder first(sim, 'a');
+    first.enrol(sim.add());  // a lone host keeps its gossip for the first member that joins
+    Founder former(sim, 'p');
+    const HostId host = former.enrol(sim.add());
+    deploy(sim, former.id, "same");
+    sim.kill(host);
+    sim.kill(former.id);
+    for (const char* payload : {"one", "two", "three"})
+        deploy(sim, first.id, payload);
+    first.invite(host);
+    first.enrol(former.id);
+    sim.run_for(10s);
+    first.start(host);
+    sim.run_for(repair);
+    CHECK(deployed(sim, host) == Payloads{"same"});
+    CHECK(deployed(sim, former.id) == Payloads{"same"});
+    CHECK(deployed(sim, first.id) == Payloads{"one", "two", "three"});
+}
+
+TEST_CASE("Former events: a new event is delivered and offered although it equals a former one") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId absent = first.enrol(sim.add());
+    const HostId host = sim.add();
+    sim.boot(host);
+    deploy(sim, host, "same");
+    sim.kill(host);
+    sim.kill(absent);
+    first.enrol(host);
+    deploy(sim, first.id, "same");
+    CHECK(deployed(sim, host) == Payloads{"same", "same"});
+    sim.kill(first.id);
+    sim.restart(host);
+    sim.boot(absent);
+    sim.join(absent, {host});
+    sim.run_for(repair);
+    CHECK(deployed(sim, host) == Payloads{"same", "same"});
+    CHECK(deployed(sim, absent) == Payloads{"same"});
+}
+
+TEST_CASE("Former events: the rules outlast restarts before the new cluster is reached") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId second = first.enrol(sim.add());
+    Founder former(sim, 'p');
+    const HostId host = former.enrol(sim.add());
+    sim.set_keys(host, *swim::read_keyring(test::key_of('p', swim::max_key_size).base64()));
+    deploy(sim, former.id, "former");
+    for (const char* payload : {"one", "two", "three", "four"})
+        deploy(sim, first.id, payload);
+    first.invite(host);
+    sim.partition({first.id, second}, {former.id, host});
+    for (const Duration uptime : {Duration(1ms), Duration(20s)}) {
+        sim.restart(host);
+        sim.run_for(uptime);
+    }
+    sim.restart(host);
+    sim.run_for(10s);
+    deploy(sim, former.id, "late");  // the host still has the former cluster's key
+    sim.heal();
+    sim.run_for(2min);
+    deploy(sim, first.id, "joined");
+    first.start(host);
+    sim.run_for(repair);
+    CHECK(deployed(sim, first.id) == Payloads{"one", "two", "three", "four", "joined"});
+    CHECK(deployed(sim, host) == Payloads{"former", "late", "joined"});
+}
+
+TEST_CASE("Former events: a host that is enrolled again in its own cluster catches up once") {
+    const bool is_evicted = GENERATE(false, true);
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId host = first.enrol(sim.add());
+    deploy(sim, first.id, "seen");
+    sim.kill(host);
+    deploy(sim, first.id, "missed");
+    const HostId newcomer = first.enrol(sim.add());
+    deploy(sim, newcomer, "also missed");
+    if (is_evicted)
+        first.evict(host);
+    else
+        first.init('b');
+    first.enrol(host);
+    sim.run_for(repair);
+    first.start(host);
+    deploy(sim, host, "new");
+    sim.run_for(repair);
+    CHECK(deployed(sim, first.id) == Payloads{"seen", "missed", "also missed", "new"});
+    CHECK_THAT(deployed(sim, host), Catch::Matchers::UnorderedEquals(deployed(sim, first.id)));
+}
+
+TEST_CASE("Former events: a restart with the same identity offers the events that peers missed") {
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId host = first.enrol(sim.add());
+    sim.run_for(5s);
+    sim.kill(first.id);
+    sim.run_for(1min);
+    deploy(sim, host, "missed");
+    sim.restart(host);
+    sim.run_for(1min);
+    sim.boot(first.id);
+    sim.run_for(repair);
+    CHECK(deployed(sim, first.id) == Payloads{"missed"});
+}
+
+}  // namespace
+}  // namespace muster::sim
