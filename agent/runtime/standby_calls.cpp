@@ -17,6 +17,18 @@ void StandbyCalls::ask(const hooks::Question& question) {
     });
 }
 
+void StandbyCalls::look_up_leader() {
+    const auto done = [this](const election::Reply&) {
+        loop_.post([this] {
+            dispatcher_.tick(loop_.now());
+            on_reply_();
+        });
+    };
+    loop_.post([this, done] {
+        driver_.submit<election::Reply>(done, &Node::leader_request, election::QueryLeader{});
+    });
+}
+
 bool StandbyCalls::serve(const remote::Incoming& call) {
     if (!hooks::is_hook_question(call.body))
         return false;

@@ -1,5 +1,5 @@
 // StandbyCalls carries the questions of hooks on the leader between agents, as remote calls
-// (agent/features/hooks/leader/messages.h).
+// (agent/features/hooks/leader/messages.h). It also asks the voters for hooks that need a quorum.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -26,6 +26,7 @@ public:
 
     Duration uptime() const { return loop_.now() - started_at_; }
     void ask(const hooks::Question& question);
+    void look_up_leader();
     // Answers another member's call. Returns false if the call is of another kind.
     bool serve(const remote::Incoming& call);
 

@@ -26,7 +26,8 @@ struct Conditions {
     bool is_leader = false;
     bool leader_known = false;
     bool quorum = false;
-    bool majority = false;  // at least half of the known members are alive
+    bool quorum_may_be_stale = false;  // on a non-voter, which learns it from lookups
+    bool majority = false;             // at least half of the known members are alive
     // No member has responded recently, so `majority` may be stale. It will soon be clear.
     bool isolated = false;
     bool has_view = true;  // false while there are history::UnreachedMembers

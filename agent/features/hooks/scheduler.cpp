@@ -26,7 +26,9 @@ Verdict evaluate(Spec::Only only, const Conditions& conditions, bool wait_expire
                 return Verdict::Run;
             return conditions.leader_known || wait_expired ? Verdict::Skip : Verdict::Wait;
         case Spec::Only::Quorum:
-            return conditions.quorum ? Verdict::Run : Verdict::Skip;
+            if (conditions.quorum)
+                return Verdict::Run;
+            return conditions.quorum_may_be_stale && !wait_expired ? Verdict::Wait : Verdict::Skip;
         case Spec::Only::Majority:
             break;
     }
@@ -115,6 +117,7 @@ struct Scheduler::HookState {
     bool awaits_view(const Conditions& conditions) const {
         return !conditions.has_view && queue.spec().on.needs_view();
     }
+    bool needs_quorum() const { return queue.spec().only == Spec::Only::Quorum; }
     void on_dropped(std::uint64_t seq) {
         if (coordinator)
             coordinator->on_dropped(seq);
@@ -268,6 +271,7 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
     HookState* const hook = find(delivery.hook);
     if (hook == nullptr)
         return;
+    quorum_check_.on_delivery(delivery.seq);
     if (is_interrupted_for_good(delivery, hook->queue.spec())) {
         const std::string why = "the agent exited while the hook was running";
         ++hook->stats.given_up;
@@ -408,12 +412,16 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
             continue;
         }
         const TimePoint deadline = group.added + max_wait_for_leader;
-        const Verdict verdict =
-            group.is_replay || is_shared
-                ? Verdict::Run
-                : evaluate(hook.queue.spec().only, conditions, timestamp.monotonic >= deadline);
+        const bool wait_expired =
+            hook.needs_quorum() ? quorum_check_.has_failed(timestamp.monotonic, group.seqs.back())
+                                : timestamp.monotonic >= deadline;
+        const Verdict verdict = group.is_replay || is_shared
+                                    ? Verdict::Run
+                                    : evaluate(hook.queue.spec().only, conditions, wait_expired);
         if (verdict == Verdict::Wait) {
-            hook.wait_deadline = deadline;
+            if (hook.needs_quorum() && quorum_check_.advance(timestamp.monotonic))
+                out.looks_up_leader = true;
+            hook.wait_deadline = hook.needs_quorum() ? quorum_check_.next_deadline() : deadline;
             break;
         }
         if (verdict == Verdict::Skip) {
@@ -447,6 +455,7 @@ Scheduler::Actions Scheduler::tick(Timestamp timestamp, const Conditions& condit
         skip(*hook, coalesced, timestamp, out);
     }
     update_all(timestamp, conditions);
+    quorum_check_.update(timestamp.monotonic, conditions.quorum);
     for (const auto& hook : hooks_) {
         if (hook->coordinator)
             hook->coordinator->review();
@@ -702,8 +711,9 @@ void Scheduler::stop_batching() {
 }
 
 bool Scheduler::is_busy() const {
-    return std::any_of(hooks_.begin(), hooks_.end(), [](const auto& hook) {
-        const bool is_free = hook->wait_deadline == never &&
+    return std::any_of(hooks_.begin(), hooks_.end(), [this](const auto& hook) {
+        const bool checks_quorum = hook->needs_quorum() && quorum_check_.is_running();
+        const bool is_free = (hook->wait_deadline == never || checks_quorum) &&
                              hook->backoff_until == TimePoint::min() &&
                              hook->breaker.state(TimePoint::min()) == CircuitBreaker::State::Closed;
         return hook->queue.running() > 0 || (is_free && hook->queue.next()) ||

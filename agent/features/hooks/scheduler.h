@@ -25,6 +25,7 @@
 #include "agent/features/hooks/circuit_breaker.h"
 #include "agent/features/hooks/conditions.h"
 #include "agent/features/hooks/leader/messages.h"
+#include "agent/features/hooks/quorum_check.h"
 #include "agent/features/hooks/spec.h"
 #include "swim/base/notice.h"
 #include "swim/base/random.h"
@@ -104,6 +105,7 @@ public:
         std::vector<Notice> warnings;                    // to be logged
         std::vector<history::CallLogWrite> call_log;     // to be written with the outcomes
         std::vector<Question> questions;                 // report each end to on_reply()
+        bool looks_up_leader = false;  // submit an election::QueryLeader to the node
     };
 
     // `seed` seeds the retry jitter.
@@ -190,6 +192,7 @@ private:
     std::map<RunId, Running> running_;
     RunId last_run_ = 0;
     Conditions conditions_;  // the latest
+    QuorumCheck quorum_check_;
     bool is_stopping_ = false;
     Random random_;
 };

@@ -272,6 +272,8 @@ void Dispatcher::apply(Scheduler::Actions actions) {
         journal_.record_call(std::move(write));
     for (const Question& question : actions.questions)
         deps_.ask(question);
+    if (actions.looks_up_leader)
+        deps_.look_up_leader();
     for (const std::string& hook : actions.resync)
         journal_.resync(hook);
     for (const Scheduler::Start& start : actions.starts)

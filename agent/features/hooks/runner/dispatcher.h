@@ -47,6 +47,8 @@ public:
         };
         // Makes a remote call. on_reply() must be called once, and not during this call.
         std::function<void(const Question&)> ask = {};
+        // Asks the voters for the leader. The answer must not arrive during this call.
+        std::function<void()> look_up_leader = [] {};
     };
     Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps, std::uint64_t seed);
     ~Dispatcher();
