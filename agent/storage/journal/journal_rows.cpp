@@ -163,7 +163,8 @@ private:
     }
 
     // Takes the previous fingerprint from the ring's last recorded change. The agent starts without
-    // rings, so an unchanged ring would otherwise look new after every restart.
+    // rings, so an unchanged ring would otherwise look new after every restart. The journal does
+    // not know the members of the recorded ring, so a change from it names none.
     bool set_previous_fingerprint(Change& change) {
         for (const char* const sql : {"SELECT number FROM changes WHERE subject = ?1 AND kind = ?2"
                                       " ORDER BY seq DESC LIMIT 1",
@@ -172,7 +173,10 @@ private:
             Statement last(db_, sql);
             const auto kind = static_cast<std::int64_t>(change.kind);
             if (last.bind(1, change.subject).bind(2, kind).step()) {
-                change.number_before = from_column(last.number(0));
+                const std::uint64_t recorded = from_column(last.number(0));
+                if (recorded != change.fingerprint_before())
+                    change.others.clear();
+                change.number_before = recorded;
                 return true;
             }
             if (last.failed())
