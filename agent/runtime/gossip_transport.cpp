@@ -116,24 +116,27 @@ void GossipTransport::receive_waiting() {
 void GossipTransport::on_datagram(TimePoint now, const Endpoint& from, BytesView datagram) {
     const swim::Opened opened = seal_.open_packet(datagram);
     if (opened.reject_reason)
-        return reject_datagram(now, from, *opened.reject_reason);
+        return reject_datagram(now, from, datagram, *opened.reject_reason);
     if (!decrypt_failures_.empty())
         decrypt_failures_.record_success(from);
     discovery_.on_message();
     driver_.input(now, &Node::receive, from, opened.content);
 }
 
-void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
+void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from, BytesView datagram,
                                       swim::RejectReason reason) {
     driver_.count_rejected(reason);
-    if (reason == swim::RejectReason::Decrypt)
-        on_undecryptable(now, from);
-    notices_.write({Notice::Level::Warning,
-                    "packet from " + from.to_string() +
-                        (reason == swim::RejectReason::Decrypt
-                             ? " was rejected: it cannot be decrypted (check the sender's keyring)"
-                             : " was rejected: its label does not match"),
-                    to_string(reason)});
+    const auto warn = [&](const char* why, const char* key) {
+        notices_.write({Notice::Level::Warning,
+                        "packet from " + from.to_string() + " was rejected: " + why, key});
+    };
+    if (reason != swim::RejectReason::Decrypt)
+        return warn("its label does not match", to_string(reason));
+    // A port check says nothing about keys. The probes of a host without a key are long enough.
+    if (swim::open_label(datagram, seal_.label()).content.size() < swim::seal_overhead)
+        return warn("it is too short to be encrypted gossip", "short");
+    on_undecryptable(now, from);
+    warn("it cannot be decrypted (check the sender's keyring)", to_string(reason));
 }
 
 void GossipTransport::on_undecryptable(TimePoint now, const Endpoint& from) {

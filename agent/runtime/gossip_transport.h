@@ -48,7 +48,8 @@ public:
 
 private:
     void on_datagram(TimePoint now, const Endpoint& from, BytesView datagram);
-    void reject_datagram(TimePoint now, const Endpoint& from, swim::RejectReason reason);
+    void reject_datagram(TimePoint now, const Endpoint& from, BytesView datagram,
+                         swim::RejectReason reason);
     void on_undecryptable(TimePoint now, const Endpoint& from);
 
     void stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
