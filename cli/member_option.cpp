@@ -1,5 +1,7 @@
 #include "cli/member_option.h"
 
+#include "swim/base/shell_words.h"
+
 namespace muster::cli {
 
 Result<api::ForwardReply> forward(const Context& context, const api::ForwardRequest& request) {
@@ -15,7 +17,7 @@ std::string error_text(const api::ForwardedReply& reply) {
     constexpr std::string_view local_option = "--local`";  // in a suggested command
     std::string error = reply.error;
     if (const std::size_t at = error.find(local_option); at != std::string::npos)
-        error.replace(at, local_option.size(), "--member " + reply.member + "`");
+        error.replace(at, local_option.size(), shell_option("--member", reply.member) + "`");
     return reply.member + ": " + error;
 }
 

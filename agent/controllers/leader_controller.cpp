@@ -206,8 +206,7 @@ void LeaderController::add_findings(diagnostics::Report& report) const {
         add_priority_facts(driver_.members(), facts);
     for (const election::StrandedStandby& standby :
          facts.is_view_mode ? commands_.stranded(status) : status.stranded) {
-        facts.stranded_commands.push_back({events::quote_name(standby.name),
-                                           events::quote_name(standby.voter),
+        facts.stranded_commands.push_back({events::quote_name(standby.name), standby.voter,
                                            events::quote_name(status.leader.value_or(""))});
     }
     for (const auto& other : status.conflict) {

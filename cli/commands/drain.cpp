@@ -4,6 +4,7 @@
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/timestamp.h"
 #include "cli/member_option.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -36,7 +37,8 @@ struct DrainHost final : Command {
         if (!drain.draining)
             return member.host() + " is not drained\n";
         const std::string off =
-            "`muster drain off" + (member.name.empty() ? "" : " --member " + member.host()) + "`";
+            "`muster drain off" +
+            (member.name.empty() ? "" : " " + shell_option("--member", member.name)) + "`";
         return member.host() + " is drained until " +
                (drain.until_ns ? format::to_rfc3339(*drain.until_ns) : off) + "\n";
     }

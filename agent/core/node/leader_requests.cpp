@@ -9,6 +9,7 @@
 #include "agent/core/election/election.h"
 #include "agent/core/election/voter_change.h"
 #include "swim/base/hash.h"
+#include "swim/base/shell_words.h"
 
 namespace muster {
 
@@ -109,7 +110,7 @@ void explain_not_leader(const LeaderStatus& status, const Bytes& name, election:
     reply.error = "\"" + name + "\" is running nowhere: " + *status.leader +
                   " is the leader and does not run it (start it there, or run `muster leader "
                   "transfer " +
-                  found->voter + "` there)";
+                  shell_argument(found->voter) + "` there)";
 }
 
 // Checks that leadership can be transferred to the member `name`.
@@ -123,9 +124,8 @@ Result<void> check_transfer(const LeaderRequests::Context& context, const Bytes&
         return Error{name + " has priority 0: it votes but cannot lead"};
     const cluster::Member* member = context.members.find(name);
     if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta))) {
-        return Error{name +
-                     " is drained and cannot lead (to end that, run `muster drain off --member " +
-                     name + "`)"};
+        return Error{name + " is drained and cannot lead (to end that, run `muster drain off " +
+                     shell_option("--member", name) + "`)"};
     }
     if (target->id == election.state().id)
         return Error{name + " is already the leader"};

@@ -1,6 +1,8 @@
 #include "agent/features/diagnostics/election_findings.h"
 
+#include "agent/features/events/log_lines.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::diagnostics {
 namespace {
@@ -72,12 +74,13 @@ void check_voter_count(const ElectionFacts& facts, Report& out) {
 
 void check_stranded_commands(const ElectionFacts& facts, Report& out) {
     for (const ElectionFacts::StrandedCommand& command : facts.stranded_commands) {
-        const std::string move = facts.is_view_mode
-                                     ? "muster drain on there"
-                                     : "muster leader transfer " + command.standby + " --forward";
+        const std::string move =
+            facts.is_view_mode
+                ? "muster drain on there"
+                : "muster leader transfer " + shell_argument(command.standby, "--forward");
         out.add({"the command " + command.name + " is running nowhere",
-                 "it is waiting on " + command.standby + ", but the leader " + command.leader +
-                     " does not run it",
+                 "it is waiting on " + events::quote_name(command.standby) + ", but the leader " +
+                     command.leader + " does not run it",
                  "start it on " + command.leader + ", or run " + move +
                      ", which also moves the leader's other commands"});
     }

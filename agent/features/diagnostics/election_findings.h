@@ -44,7 +44,7 @@ struct ElectionFacts {
     // A command that has a standby, but that the leader does not run.
     struct StrandedCommand {
         std::string name;
-        std::string standby;  // the voter on which it waits
+        std::string standby;  // the voter on which it waits, without quotes
         std::string leader;
     };
     std::vector<StrandedCommand> stranded_commands;

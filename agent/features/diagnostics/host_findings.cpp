@@ -2,6 +2,7 @@
 
 #include "agent/features/events/log_lines.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::diagnostics {
 
@@ -23,7 +24,7 @@ void check_own_listing(const HostFacts& facts, Report& out) {
              "the list at " + facts.unlisted_at->to_string() +
                  " does not open with this host's identity: this host was evicted, or one of "
                  "the two was enrolled in another cluster",
-             "to admit it, run muster invite " + events::quote_name(facts.hosts.self) +
+             "to admit it, run muster invite " + shell_argument(facts.hosts.self) +
                  " on a member, pass the result to muster enrol --force here, and restart "
                  "musterd; if that host is the one that has moved, evict it here; otherwise "
                  "stop this agent"});

@@ -6,6 +6,7 @@
 #include "agent/features/history/describe.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::diagnostics {
 
@@ -32,8 +33,8 @@ void check_keeper(const LockFacts::Keeper& keeper, Report& out) {
                                                               : " failed " + ago;
     out.add({"the lock " + lock + " is kept by " + member + ", which is down",
              member + state + "; a kept hold never expires",
-             "if the host is rebooting, wait; otherwise repair it, or run muster unlock " + lock +
-                 " --member " + member});
+             "if the host is rebooting, wait; otherwise repair it, or run muster unlock " +
+                 shell_argument(keeper.lock, shell_option("--member", keeper.member))});
 }
 
 void check_lock_capacity(const locks::Stats& table, Report& out) {

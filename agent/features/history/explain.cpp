@@ -12,6 +12,7 @@
 #include "agent/features/history/describe.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/shell_words.h"
 #include "swim/output.h"
 
 namespace muster::history {
@@ -23,22 +24,6 @@ constexpr std::int64_t hour = 3600 * second;
 constexpr std::int64_t day = 24 * hour;
 // A member that recovers this many times in an hour is flapping.
 constexpr std::size_t flapping_threshold = 3;
-
-// Quotes a name as one shell argument, so that copying a suggested command cannot run code
-// contained in the name.
-std::string shell_quote(BytesView name) {
-    const auto is_plain = [](char c) {
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-               c == '-' || c == '.' || c == '_';
-    };
-    std::string word = name.starts_with('-') ? "-- " : "";
-    if (std::all_of(name.begin(), name.end(), is_plain))
-        return word.append(name);
-    word += "$'";
-    for (const char c : name)
-        word += is_plain(c) ? std::string(1, c) : fmt::format("\\x{:02x}", octet(c));
-    return word + "'";
-}
 
 // Formats a configured period exactly, in days if it is a whole number of them.
 std::string period_text(Duration period) {
@@ -397,8 +382,8 @@ private:
         if (is_drained()) {
             add_sentence(
                 "What to do: it is drained. To return it to services, rings and leadership, run "
-                "muster drain off --member " +
-                shell_quote(explanation_.member) + ".");
+                "muster drain off " +
+                shell_option("--member", explanation_.member) + ".");
         }
         if (live_.is_voter &&
             (live_.state == MemberState::Left || live_.state == MemberState::Failed)) {
@@ -409,14 +394,14 @@ private:
     }
 
     void add_instance_advice() {
-        const std::string member = " --member " + shell_quote(explanation_.member);
+        const std::string member = shell_option("--member", explanation_.member);
         if (!live_.failing.empty())
             add_sentence("What to do: repair " + format::join(live_.failing) + " on its host.");
         if (!live_.drained.empty()) {
             add_sentence("What to do: " + format::join(live_.drained) +
                          (live_.drained.size() == 1 ? " is" : " are") +
                          " drained. To end that, run muster service drain off " +
-                         live_.drained.front() + member + ".");
+                         shell_argument(live_.drained.front(), member) + ".");
         }
     }
 
@@ -436,8 +421,8 @@ private:
     // An invited host keeps the cluster's key until it is evicted.
     std::string removal_advice() const {
         return std::string("If it is gone permanently, run muster ") +
-               (live_.is_invited ? "evict " : "force-leave ") + shell_quote(explanation_.member) +
-               ".";
+               (live_.is_invited ? "evict " : "force-leave ") +
+               shell_argument(explanation_.member) + ".";
     }
 
     std::string reconnect_period() const {
@@ -471,8 +456,8 @@ private:
         }
         if (live_.held_until_ns) {
             return add_sentence(
-                "What to do: check the load and network of its host (muster doctor --member " +
-                shell_quote(explanation_.member) + "). The hold ends automatically.");
+                "What to do: check the load and network of its host (muster doctor " +
+                shell_option("--member", explanation_.member) + "). The hold ends automatically.");
         }
         if (live_.state == MemberState::Failed) {
             return add_sentence(
@@ -482,8 +467,8 @@ private:
         }
         if (count_recoveries(changes_, explainer_.now_ns - hour) >= flapping_threshold) {
             return add_sentence(
-                "What to do: check the load and network of its host (muster doctor --member " +
-                shell_quote(explanation_.member) + "). It is flapping.");
+                "What to do: check the load and network of its host (muster doctor " +
+                shell_option("--member", explanation_.member) + "). It is flapping.");
         }
         if (!is_advised)
             add_sentence("What to do: nothing.");

@@ -5,6 +5,7 @@
 #include "agent/storage/store/keyring_file.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/stored_files.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::store {
 
@@ -48,7 +49,7 @@ Error missing_identity_error(const std::string& directory, const std::string& me
         "`systemctl start musterd`, which passes /etc/credstore/musterd.identity, or name the "
         "file with --identity, MUSTER_IDENTITY or the key `identity` "
         "(if the file is lost, run `muster invite " +
-        member +
+        shell_argument(member) +
         "` on a member and `muster enrol` here, but if `muster hosts` lists this host under "
         "another name, invite that name; to use a shared keyring again, delete " +
         directory + host_list_name + ")"};

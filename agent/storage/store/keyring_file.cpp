@@ -14,6 +14,7 @@
 #include "agent/platform/os/descriptor.h"
 #include "agent/platform/os/replace_file.h"
 #include "swim/base/errno_text.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::store {
 
@@ -54,7 +55,8 @@ std::string open_error_text(int error, const std::string& path) {
                ", the user that runs musterd (see --keyring)";
     }
     return errno_text(error) + ": it belongs to " + user_name(info.st_uid) +
-           ", and musterd runs as " + our_user + " (run: chown " + our_user + " " + path + ")";
+           ", and musterd runs as " + our_user + " (run: chown " + our_user + " " +
+           shell_argument(path) + ")";
 }
 
 Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidden) {
@@ -75,7 +77,7 @@ Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidde
     if ((info.st_mode & forbidden & (is_read_only ? other_bits : group_and_other_bits)) != 0) {
         return fail("its mode " + octal(info.st_mode) + " gives other users access to the keys (" +
                     (is_read_only ? "it is on a read-only mount: provide it with mode 0400 or 0440"
-                                  : "run: chmod 600 " + path) +
+                                  : "run: chmod 600 " + shell_argument(path)) +
                     ")");
     }
     // The extra byte detects an oversized file. The buffer never reallocates, so wipe() erases the

@@ -16,6 +16,7 @@
 #include "cli/commands/hosts/admin.h"
 #include "cli/commands/hosts/seed_check.h"
 #include "cli/commands/keys/key_requests.h"
+#include "swim/base/shell_words.h"
 #include "swim/wire/digest.h"
 
 namespace muster::cli {
@@ -117,8 +118,9 @@ public:
         if (context.json())
             return context.print(*report);
         return context.print(*report + "Next: " +
-                             (!is_for_unit ? std::string(agent_ ? "restart" : "start") +
-                                                 " musterd with --identity " + identity_path_
+                             (!is_for_unit
+                                  ? std::string(agent_ ? "restart" : "start") + " musterd with " +
+                                        shell_option("--identity", identity_path_)
                               : agent_ ? "systemctl enable musterd && systemctl restart musterd"
                                        : "systemctl enable --now musterd") +
                              "\n");

@@ -5,6 +5,7 @@
 #include "agent/frontends/api/protocol/leader.h"
 #include "cli/table.h"
 #include "swim/base/lookup.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -181,8 +182,8 @@ private:
         const std::string name = format::printable(change_.evicted);
         std::string text = "What is left to do:\n";
         if (is_voter(change_.evicted)) {
-            text +=
-                "  - Run `muster voters remove " + name + " --forward`, and add another voter.\n";
+            text += "  - Run `muster voters remove " +
+                    shell_argument(change_.evicted, "--forward") + "`, and add another voter.\n";
         }
         if (!election_.voters.empty())
             text += "  - Revoke any holds that " + name + " kept (see `muster locks`).\n";

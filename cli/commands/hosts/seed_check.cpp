@@ -6,6 +6,7 @@
 
 #include "agent/features/hosts/host_list.h"
 #include "agent/features/hosts/messages.h"
+#include "swim/base/shell_words.h"
 #include "swim/wire/stream_reader.h"
 
 namespace muster::cli {
@@ -55,7 +56,7 @@ Result<void> check_with_seeds(const Context& context, const hosts::Identity& ide
         return Error{"the host list at " + refused_by->to_string() +
                      " does not include this identity: '" + identity.name +
                      "' was evicted, or the list was replaced (run `muster invite " +
-                     identity.name + "` again, and enrol with its output)"};
+                     shell_argument(identity.name) + "` again, and enrol with its output)"};
     }
     if (!identity.seeds.empty()) {
         context.warn(

@@ -1,0 +1,44 @@
+// Quotes names for the commands that messages suggest. A name may contain any bytes, and copying a
+// suggested command must not run code contained in the name.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "swim/base/bytes.h"
+
+namespace muster {
+
+// Returns `text` as one word of a shell command. An ordinary name gets no quotes.
+inline std::string shell_word(BytesView text) {
+    const auto is_plain = [](char c) {
+        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+               std::string_view("-._/:@+").find(c) != std::string_view::npos;
+    };
+    if (!text.empty() && std::all_of(text.begin(), text.end(), is_plain))
+        return std::string(text);
+    constexpr std::string_view hex_digits = "0123456789abcdef";
+    std::string word = "$'";
+    for (const char c : text)
+        if (is_plain(c))
+            word += c;
+        else
+            word += {'\\', 'x', hex_digits[octet(c) >> 4U], hex_digits[octet(c) & 0xfU]};
+    return word + "'";
+}
+
+// Returns a positional argument followed by `options`. If the name looks like an option, it comes
+// last instead, after "--".
+inline std::string shell_argument(BytesView name, const std::string& options = {}) {
+    if (name.starts_with('-'))
+        return options + (options.empty() ? "-- " : " -- ") + shell_word(name);
+    return shell_word(name) + (options.empty() ? "" : " ") + options;
+}
+
+// Returns an option with its value, such as "--member web-1".
+inline std::string shell_option(std::string_view option, BytesView value) {
+    return std::string(option) + (value.starts_with('-') ? "=" : " ") + shell_word(value);
+}
+
+}  // namespace muster
