@@ -4,6 +4,8 @@
 
 #include <cerrno>
 
+#include "agent/features/history/change.h"
+#include "agent/frontends/api/protocol/session.h"
 #include "agent/frontends/api/protocol/socket_path.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/service_paths.h"
@@ -67,6 +69,19 @@ ExitStatus Context::fail(const Error& error) const {
              ": run `muster init` on a cluster's first host, or `muster enrol` on any other");
     }
     return ExitStatus::Error;
+}
+
+Result<void> subscribe_to_changes(Client& client) {
+    using history::Streams;
+    std::vector<std::string_view> names;
+    for (const history::KindInfo& info : history::all_kinds()) {
+        if (info.streams == Streams::Serf ||
+            (info.streams == Streams::Extended && client.extended())) {
+            names.emplace_back(info.name);
+        }
+    }
+    const auto stream = client.subscribe(commands::stream, {.type = format::join(names, ",")});
+    return stream ? Result<void>() : stream.error();
 }
 
 Result<bool> wait_for_change(Client& client, Deadline deadline) {

@@ -92,6 +92,10 @@ private:
 // Fails if the agent is Serf's.
 Result<void> require_musterd(const Client& client);
 
+// Subscribes to the events of "*" except queries. A client that subscribes to queries may answer
+// them, so their senders would wait for it until they time out.
+Result<void> subscribe_to_changes(Client& client);
+
 // Waits for a stream record, and discards it and all others that have arrived. Returns false if the
 // deadline passes first.
 Result<bool> wait_for_change(Client& client, Deadline deadline);

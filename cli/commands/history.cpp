@@ -237,7 +237,7 @@ struct ShowHistory final : MusterdCommand {
 
     ExitStatus run_with(const Context& context, Client& client) override {
         if (follow) {
-            if (const auto stream = client.subscribe(commands::stream, {.type = "*"}); !stream)
+            if (const auto stream = subscribe_to_changes(client); !stream)
                 return context.fail(stream.error());
         }
         const bool has_range = request.since_ns || until_ns || request.from != 0;

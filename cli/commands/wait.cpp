@@ -6,7 +6,6 @@
 
 #include "agent/frontends/api/client/reconnecting_client.h"
 #include "agent/frontends/api/protocol/ring.h"
-#include "agent/frontends/api/protocol/session.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
@@ -18,15 +17,17 @@ namespace muster::cli {
 
 namespace {
 
-// No event announces that an agent has started or joined, that the rings agree or that a leader is
-// lost.
+// No event announces that an agent has started or joined, that the rings agree, that a leader is
+// lost, or that a member is leaving or has stopped leaving.
 constexpr auto wait_poll_interval = std::chrono::milliseconds(500);
+// How long the check at the deadline may take.
+constexpr auto last_check_timeout = std::chrono::seconds(1);
 
 // Returns why the agents do not agree on the ring, or an empty string if they do.
 Result<std::string> ring_disagreement(Client& client, const Bytes& ring,
                                       Clock::time_point deadline) {
-    const Duration timeout = std::clamp<Duration>(
-        deadline - Clock::now(), std::chrono::milliseconds(100), std::chrono::seconds(2));
+    const Duration timeout =
+        std::clamp<Duration>(deadline - Clock::now(), wait_poll_interval, std::chrono::seconds(2));
     const auto status = client.call(commands::ring_status, {.ring = ring, .timeout = timeout});
     if (!status)
         return status.error();
@@ -75,6 +76,15 @@ Result<std::string> missing_instances(Client& client, const ServiceCondition& co
     if (list.error().code == ErrorCode::NotJoined)
         return std::string("the agent has not joined yet");
     return Error{service_error_text(list.error()), list.error().code};
+}
+
+// The election counts a voter as reachable for a lease after its last response, even if it has
+// left.
+bool is_departing(const api::MembersReply& list, const Bytes& name) {
+    return std::any_of(list.members.begin(), list.members.end(), [&](const api::MemberInfo& each) {
+        return each.name == name && (each.status == api::MemberStatus::Leaving ||
+                                     each.status == api::MemberStatus::Left);
+    });
 }
 
 struct WaitForCluster final : Command {
@@ -158,14 +168,15 @@ struct WaitForCluster final : Command {
     bool needs_service() const { return !service.name.service.empty(); }
     bool needs_election() const { return conditions.leader || conditions.voters; }
 
-    // Checks the conditions until they hold or the deadline passes, and at least once.
+    // Checks the conditions until they hold, and for the last time at the deadline.
     Result<void> wait_until(Client& client, Clock::time_point deadline) {
         if (auto result = require_musterd(client); !result && (ring_agreed || needs_service()))
             return result;
         // Subscribe before the first check, so that no change is missed in between.
-        if (const auto stream = client.subscribe(commands::stream, {.type = "*"}); !stream)
+        if (const auto stream = subscribe_to_changes(client); !stream)
             return stream.error();
-        do {
+        for (;;) {
+            const bool is_last = Clock::now() >= deadline;
             const Result<api::MembersReply> list = client.members();
             if (!list)
                 return list.error();
@@ -179,20 +190,17 @@ struct WaitForCluster final : Command {
             if (!instances)
                 return instances.error();
             *unmet += (unmet->empty() || instances->empty() ? "" : "; ") + *instances;
-            const bool checks_ring = ring_agreed && unmet->empty();
-            if (checks_ring)
+            if (ring_agreed && unmet->empty())
                 unmet = ring_disagreement(client, ring, deadline);
             if (!unmet)
                 return unmet.error();
             missing = *unmet;
-            if (missing.empty())
-                break;
-            const bool polls = needs_election() || needs_service() || checks_ring;
-            const Clock::time_point next = polls ? Clock::now() + wait_poll_interval : deadline;
+            if (missing.empty() || is_last)
+                return {};
+            const Clock::time_point next = Clock::now() + wait_poll_interval;
             if (const auto changed = wait_for_change(client, std::min(next, deadline)); !changed)
                 return changed.error();
-        } while (Clock::now() < deadline);
-        return {};
+        }
     }
 
     ExitStatus run(const Context& context) override {
@@ -201,12 +209,11 @@ struct WaitForCluster final : Command {
             start + std::min<Duration>(timeout, std::chrono::hours(24 * 365));
         api::ReconnectingClient link(context.target(), {wait_poll_interval});
         Result<void> result;
-        // Retry while nothing listens, because the agent may be starting. Allow time for one check
-        // even with a timeout of zero.
+        // Retry while nothing listens, because the agent may be starting.
         do {
             std::this_thread::sleep_until(std::min(link.retry_at(), deadline));
             result = link.request([&](Client& client) { return wait_until(client, deadline); },
-                                  std::max(deadline, start + std::chrono::seconds(1)));
+                                  deadline + last_check_timeout);
         } while (!result && result.error().code == ErrorCode::NoAgent && Clock::now() < deadline);
         if (!result) {
             // An agent that is absent or hangs until the deadline is a timeout, not an error.
@@ -250,7 +257,7 @@ std::string WaitConditions::unmet(const api::MembersReply& list,
             std::to_string(*voters) + " voters");
     }
     for (const api::LeaderReply::Voter& voter : election.voters)
-        if (voters && !voter.reachable)
+        if (voters && (!voter.reachable || is_departing(list, voter.name)))
             add("voter " + format::printable(voter.name) + " is not reachable");
     return text;
 }
