@@ -6,6 +6,7 @@
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/regex.h"
 #include "swim/base/lookup.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -65,6 +66,18 @@ std::string parse_status_filter(const std::string& text, std::string& regex) {
         return unknown_status_error(text);
     }
     return {};
+}
+
+std::string repeated_key_warning(const std::string& text, const format::TextMap& tags) {
+    const auto pair = format::split_pair(text);
+    const auto first = pair ? tags.find(pair->first) : tags.end();
+    if (first == tags.end() || first->second == pair->second)
+        return {};
+    const std::string both = first->first + "=" + first->second + "|" + pair->second;
+    // Single quotes keep a regex readable.
+    const bool is_simple = both.find('\'') == std::string::npos && format::printable(both) == both;
+    return "'" + text + "' is ignored, because its key is repeated (to select both, write --tag " +
+           (is_simple ? "'" + both + "'" : shell_word(both)) + ")";
 }
 
 std::string no_match_hint(const api::FilterRequest& filter) {

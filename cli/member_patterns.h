@@ -15,6 +15,10 @@ bool is_member_status(std::string_view word);
 // if it names an unknown status or cannot match any, or else an empty string.
 std::string parse_status_filter(const std::string& text, std::string& regex);
 
+// Returns a warning if the value `text` of --tag is ignored because `tags` has another regex for
+// its key, or else an empty string.
+std::string repeated_key_warning(const std::string& text, const format::TextMap& tags);
+
 // Returns a likely reason why `filter` matched no member, or an empty string.
 std::string no_match_hint(const api::FilterRequest& filter);
 

@@ -1,15 +1,19 @@
 #include "cli/commands/members.h"
 
+#include <algorithm>
+#include <future>
+
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/frontends/api/protocol/history.h"
+#include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/member_filter.h"
-#include "agent/frontends/api/protocol/session.h"
 #include "agent/frontends/api/protocol/status.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/timestamp.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"
 #include "cli/user_tags.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -127,7 +131,7 @@ struct ListMembers final : Command {
                 warn_of_absent_hosts(context, *client);
             return status;
         }
-        if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
+        if (const auto stream = subscribe_to_changes(*client); !stream)
             return context.fail(stream.error());
         while (show(context, client->members(filter)) == ExitStatus::Done)
             if (const Result<bool> changed = wait_for_change(*client, std::nullopt); !changed)
@@ -167,6 +171,17 @@ ExitStatus show_leave(const Context& context, const Result<api::NoBody>& reply,
     return context.print(context.json() ? "{\"left\":true}\n" : text);
 }
 
+// Returns the number of voters if `name` is one of them, and 0 if it is not. Returns nullopt if the
+// agent does not know the voters.
+std::optional<std::size_t> voter_count_with(Client& client, const Bytes& name) {
+    const Result<api::LeaderReply> reply = client.call(commands::leader);
+    if (!reply || reply->voters.empty())
+        return std::nullopt;
+    const bool is_voter = std::any_of(reply->voters.begin(), reply->voters.end(),
+                                      [&](const auto& voter) { return voter.name == name; });
+    return is_voter ? reply->voters.size() : 0;
+}
+
 struct LeaveCluster final : Command {
     bool for_good = false;
 
@@ -175,8 +190,36 @@ struct LeaveCluster final : Command {
     }
 
     ExitStatus run(const Context& context) override {
-        return show_leave(context, context.request(commands::leave, {}, {.for_good = for_good}),
+        return show_leave(context,
+                          for_good ? leave_for_good(context) : context.request(commands::leave),
                           "left the cluster; the agent is exiting\n");
+    }
+
+    // The reply does not say whether a spare has taken over, and the agent exits after sending it.
+    // So a second connection follows the voters during the leave.
+    static Result<api::NoBody> leave_for_good(const Context& context) {
+        constexpr auto poll_interval = std::chrono::milliseconds(50);
+        Result<Client> observer = context.connect();
+        if (!observer)
+            return observer.error();
+        const Result<api::StatsReply> stats = observer->call(commands::stats);
+        const Bytes name = stats ? api::stat(*stats, "agent", "name") : "";
+        std::size_t voters =
+            observer->extended() ? voter_count_with(*observer, name).value_or(0) : 0;
+        auto leave = std::async(std::launch::async, [&context] {
+            return context.request(commands::leave, {}, {.for_good = true});
+        });
+        while (voters > 0 && leave.wait_for(poll_interval) == std::future_status::timeout)
+            voters = voter_count_with(*observer, name).value_or(voters);
+        Result<api::NoBody> reply = leave.get();
+        if (reply && voters > 0) {
+            context.warn("warning: " + name +
+                         " is still a voter, because no spare has replaced it yet: before you stop "
+                         "another voter, run `muster wait --voters " +
+                         std::to_string(voters) +
+                         " --timeout 2m` on another host (if it times out, see `muster voters`)");
+        }
+        return reply;
     }
 };
 
@@ -247,7 +290,7 @@ struct ChangeTags final : ClientCommand {
 
     static std::string key_hint(const Bytes& key) {
         if (const auto pair = format::split_pair(key))
-            return " (give only the key: muster tags remove " + pair->first + ")";
+            return " (give only the key: muster tags remove " + shell_argument(pair->first) + ")";
         return key.find(',') != Bytes::npos ? " (separate keys with spaces)" : "";
     }
 };
@@ -349,8 +392,13 @@ void declare_member_filter(FlagSet& flags, api::FilterRequest& filter, bool& exc
         [&filter](const std::string& text) { return parse_status_filter(text, filter.status); };
     flags.option("--member", "REGEX", filter.name, "only members whose name matches")
         .also_called("--name");
-    flags.option("--tag", "KEY=REGEX", filter.tags, "only members whose tag matches; repeatable")
-        .assign = [&filter](const std::string& text) {
+    Flag& tags = flags.option("--tag", "KEY=REGEX", filter.tags,
+                              "only members whose tag matches; repeatable");
+    tags.caution = [&filter](const std::string& text) {
+        const std::string warning = repeated_key_warning(text, filter.tags);
+        return warning.empty() ? format::pair_list_warning(text) : warning;
+    };
+    tags.assign = [&filter](const std::string& text) {
         // A repeated key is not an error here. Its first regex applies.
         format::TextMap tag;
         std::string error = parse_pair(text, "KEY=REGEX", tag);
