@@ -272,11 +272,13 @@ const std::vector<Option>& hook_options() {
         {"hook",
          "only",
          {Text},
-         "A condition that is checked just before each run: `always`, `leader` (this agent is the "
-         "leader), `quorum` (it reaches a majority of the voters) or `majority` (at least half of "
-         "the known members are alive). `leader` is rejected with the election mode `off`, or with "
-         "a `batch` or `debounce` of a minute or more. `quorum` is rejected with the modes `view` "
-         "and `off`. Default: `always`."},
+         "Where the hook runs. With `always`, it runs on every agent that has it. With `leader`, "
+         "it runs on the leader, or on a standby if the leader cannot run it or has missed the "
+         "event; see hooks.md. With `quorum`, an agent skips the event unless it reaches a "
+         "majority of the voters, so the hook never runs without voters. With `majority`, an agent "
+         "skips it unless at least half of the known members are alive. `leader` is rejected with "
+         "the election mode `off`, or with a `batch` or `debounce` of a minute or more. `quorum` "
+         "is rejected with the modes `view` and `off`. Default: `always`."},
         {"hook",
          "timeout",
          {Time},
@@ -300,8 +302,8 @@ const std::vector<Option>& hook_options() {
          "debounce",
          {Time},
          "Merge a member's events into one, delivered once it has had none for this long, at most "
-         "1h. It must apply to one of the events in `on`, and is not allowed with queries. "
-         "Default: `0s`."},
+         "1h. Only the events in `on` count, so list `member-join` too if a return should cancel a "
+         "failure. `on` must include a member event, and no query. Default: `0s`."},
         {"hook",
          "json",
          {Text},

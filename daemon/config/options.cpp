@@ -748,10 +748,9 @@ std::vector<Option> all_options() {
          "The name of a network interface, at most 15 bytes. The agent binds and advertises the "
          "address that the interface has at startup, with the port of `bind`. If `bind` is a "
          "specific address, the interface must have it. It prefers a stable address, and then the "
-         "preferred IP version. If the interface gets a better address later, the agent moves to "
-         "it, unless its cluster already uses the current one. It exits with code 1 if the "
-         "interface is missing, is down or has "
-         "no address.",
+         "preferred IP version. The agent follows a new address in the same subnet, but needs a "
+         "restart after a change of subnet; see networks.md. At startup, the agent exits with code "
+         "1 if the interface is missing, is down or has no address.",
          with_flag(FlagGroup::Cluster, "NAME", "bind and advertise this interface's address")},
         {"", "advertise", advertise_value(),
          "The address that other members connect to. Defaults to the bind address. If that is a "
@@ -808,8 +807,9 @@ std::vector<Option> all_options() {
         {"", "remote_access", text_field<&AgentConfig::remote_access, parse_remote_access>(),
          "What this agent does for commands that are run on other members. With `read`, it reports "
          "its findings and the output of its checks. With `change`, it can also be drained, its "
-         "instances can be drained and tagged, and as the leader it changes the voters. With "
-         "`none`, it refuses all of these."},
+         "instances can be drained and tagged, and as the leader it resigns or changes the voters. "
+         "With `none`, it refuses all of these, so `muster doctor --all` on other members reports "
+         "a problem. Other members' events and queries run its hooks in any case."},
         {"", "serf_stats", bool_field<&ApiConfig::serf_stats>(),
          "Send only Serf's five sections of `stats` to RPC clients that do not request muster's "
          "extensions. Some of Serf's clients cannot decode more. muster(1) and the client "
@@ -857,11 +857,11 @@ std::vector<Option> all_options() {
          "balance clients that sort addresses, as glibc does."},
         {"", "extra_instances", bool_field<&NodeConfig::extra_instances>(),
          "Allow up to 256 instances of services, even if their tags do not fit. Rings, picks by "
-         "key "
-         "and older agents ignore the instances without a tag."},
+         "key and older agents ignore the instances without a tag. A change needs a restart."},
         {"", "prefer_tag", text_field<&services::RoutingConfig::prefer_tag, parse_prefer_tag>(),
          "The name of a tag, such as `zone`. Instances on members that share this host's value get "
-         "its traffic while any of them is healthy. The others are backups."},
+         "its traffic while any of them is healthy. The others are backups, which Consul's API "
+         "reports as critical. Rings and picks by key ignore this setting."},
         {"", "connection_tests", bool_field<&services::RoutingConfig::connection_tests>(),
          "Open TCP connections to the instances of members that this agent cannot reach, and route "
          "by the result. This applies if the agent is cut off from half of the members or more, "
@@ -943,9 +943,10 @@ std::vector<Option> all_options() {
          "directory can join. An agent without a data directory rejects a rotation, which stops "
          "before any key is used or removed."},
         {"", "allow_unencrypted", bool_field<&Settings::allow_unencrypted>(),
-         "Start without keys even though the last run used this data directory's keyring. "
-         "Otherwise the agent refuses to start, so that a lost keyring never turns encryption off. "
-         "Set it for one start. It has no effect while keys are configured."},
+         "Accept that gossip is not encrypted, so that `muster doctor` and systemd's status do not "
+         "mention it. The agent then also starts if it has lost the key of its last run; see "
+         "ENCRYPTION in musterd(8). Do not leave this set on a host that should encrypt. Keys that "
+         "are configured stay in use."},
         {"", "event_handler", event_handlers_value(),
          "A list of Serf-style handlers, each `[EVENT[,EVENT...]=]COMMAND` and run by `/bin/sh`. "
          "The environment variable holds a single handler. For filters and retries, use "
@@ -965,14 +966,15 @@ std::vector<Option> all_options() {
         // Leader election. See docs/internals/election.md.
         {"", "voter", bool_field<&ElectionConfig::candidate>(),
          "Vote and run in leader elections. Requires a data directory and a name of at most 64 "
-         "bytes. To stop being a voter, unset this key, run `muster voters remove` and restart the "
-         "agent.",
+         "bytes. Unsetting this key does not remove a host from the voter set; see EXAMPLES.",
          with_flag(FlagGroup::Election, "",
                    "vote and run in leader elections; requires a data directory")},
         {"", "expect", number_field<&ElectionConfig::expect>(1, election::max_voters, show_expect),
          "Bootstrap the voter set once this many agents with `voter` and the same `expect` have "
-         "joined. This happens only once, and later candidates become spares. Three voters "
-         "tolerate one failure, five tolerate two, and two tolerate none.",
+         "joined. It requires `voter`. A candidate that knows of a voter set becomes a spare "
+         "instead. New hosts do not learn of voters that have failed or left, so they can create a "
+         "second set while all voters are down. Three voters tolerate one failure, five tolerate "
+         "two, and two tolerate none.",
          with_flag(FlagGroup::Election, "N", "bootstrap the voter set once N voters have joined")},
         {"election", "mode", text_field<&ElectionConfig::mode, parse_election_mode>(),
          "With `quorum`, a majority of the voters elects at most one leader. With `view`, each "
@@ -991,13 +993,15 @@ std::vector<Option> all_options() {
          "a witness, which votes but never leads. Without voters, priorities apply only while "
          "every live agent has this key set."},
         {"election", "replace_after", duration_field<&ElectionConfig::replace_after>(),
-         "Let the leader replace a failed voter with a spare once the voter has been silent for "
-         "this long. By default, silence alone never replaces a voter. A spare also replaces a "
-         "voter that runs `muster leave --for-good`, or that has failed and is removed with "
-         "`muster force-leave`."},
+         "Let the leader replace a voter that has failed or left with a spare, once the voter has "
+         "been silent for this long. By default, silence alone never replaces a voter. A spare "
+         "also replaces a voter that runs `muster leave --for-good`, or a failed one whose `muster "
+         "force-leave` the leader sees. A spare must first have responded to the current leader "
+         "for 30 s, so check with `muster wait --voters N`."},
         {"election", "cluster", text_field<&ElectionConfig::cluster, parse_cluster_id>(),
-         "Accept only the voter set with this id: 16 hex digits, as shown by `muster leader`. An "
-         "agent that already belongs to a voter set stays in it until `muster leader reset`."},
+         "Accept only the voter set with this id: 16 hex digits, as shown by `muster leader`. The "
+         "agent then never bootstraps a set. An agent that already belongs to a voter set stays in "
+         "it until `muster leader reset`."},
 
         {"journal", "keep", duration_field<&history::Retention::keep>(),
          "How long changes are kept. Age is measured from the newest change that is at least a day "
@@ -1010,8 +1014,7 @@ std::vector<Option> all_options() {
          "Size in bytes above which the oldest changes are deleted. Expired changes that a hook or "
          "a ring still needs count towards it. If you lower it, the next start prunes the history "
          "and shrinks a file that exceeds the limit by a sixteenth or more. That needs temporary "
-         "space of up to the new limit, both in the data directory and in `/var/tmp` (or "
-         "`$TMPDIR`)."},
+         "space of up to twice the new limit in the data directory."},
 
         {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>(),
          "An agent that is still looking for its cluster reports readiness to systemd after this "
@@ -1116,9 +1119,9 @@ std::vector<Option> all_options() {
         {"cluster", "rejoin_after_leave", bool_field<&ClusterConfig::rejoin_after_leave>(),
          "Reconnect to the saved members at startup, even after a graceful leave."},
         {"cluster", "retry_first", duration_field<&ClusterConfig::retry_first>(),
-         "Interval between reconnect attempts in the first ten minutes. With over 16 live members, "
-         "it is scaled by their number. Afterwards the agent tries one absent host in one and a "
-         "half intervals."},
+         "Interval between attempts to reconnect to a member in the first ten minutes after its "
+         "failure. With over 16 live members, it is scaled by their number. Afterwards the agent "
+         "tries its absent hosts in turn, about one per interval."},
         {"cluster", "retry_max", duration_field<&ClusterConfig::retry_max>(),
          "Maximum interval between reconnect attempts."},
         {"cluster", "seed_retry_max", duration_field<&ClusterConfig::seed_retry_max>(),
@@ -1135,7 +1138,7 @@ std::vector<Option> all_options() {
          size_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling),
          "Size limit in bytes for user events that this agent sends."},
         {"cluster", "user_coalesce_period", duration_field<&ClusterConfig::user_coalesce_period>(),
-         "Maximum delay for coalescing user events; 0s disables coalescing."},
+         "Maximum delay for user events that are sent with --coalesce; 0s disables coalescing."},
         {"cluster", "user_quiescent_period",
          duration_field<&ClusterConfig::user_quiescent_period>(),
          "Deliver coalesced events once none has arrived for this long; 0s disables coalescing."},
@@ -1153,8 +1156,9 @@ std::vector<Option> all_options() {
          bool_field<&ClusterConfig::name_conflict_resolution>(),
          "Exit if another host claims this member's name and most members side with it."},
         {"cluster", "hold_out", bool_field<&ClusterConfig::hold_out>(),
-         "Report a member that keeps failing as failed until it has been healthy for `hold_time`. "
-         "A first failure, a failure of the network and a planned stop do not hold a member out."},
+         "Report a member that keeps failing as failed until it has been healthy for at least "
+         "`hold_time`. A first failure, a single outage of the network and a planned stop do not "
+         "hold a member out."},
         {"cluster", "hold_time", duration_field<&ClusterConfig::hold_time>(),
          "The shortest hold. A member that stayed up for longer between its failures is held for "
          "that long, up to 50 seconds. A crash loop is held for at most 55 seconds after its last "
