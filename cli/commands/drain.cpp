@@ -63,10 +63,10 @@ void add_drain_commands(CommandTable& table) {
                      "drain on --for 10m\ndrain off --member web-2"});
     table.add<DrainHost, DrainHost::On>(
         {"drain on", topic, "Drain a host", "drain on\ndrain on --for 10m --member web-2",
-         "Takes the host out of rings and leadership, and all of its service instances "
-         "out of use. It returns once that host has stored the drain, which survives restarts of "
-         "an agent that has a data directory. --for is at most 365 days, and counts wall-clock "
-         "time even while the agent is down."});
+         "The host gives up its ring keys, and all of its service instances go out of use. It "
+         "still votes, but leads only if no other host can. The command returns once that host has "
+         "stored the drain, which survives restarts of an agent that has a data directory. --for "
+         "is at most 365 days, and counts wall-clock time even while the agent is down."});
     table.add<DrainHost, DrainHost::Off>({"drain off", topic, "End the drain", "drain off"});
     table.add<DrainHost, DrainHost::Status>(
         {"drain status", topic, "Show whether a host is drained", "drain status",

@@ -311,8 +311,8 @@ void add_history_commands(CommandTable& table) {
         {"history", Topic::Diagnostics, "List the changes that this agent has observed",
          "history --since 1h\nhistory --since 2h --until 1h\nhistory --member "
          "web-5\nhistory --watch",
-         "Each agent keeps its own history and numbers the changes itself. Times are in "
-         "UTC. Expired changes are printed as a gap, as by `muster watch`.\n\n"
+         "Each agent keeps its own history and numbers the changes itself. Times are in UTC. With "
+         "--from, expired changes are printed as a gap, as by `muster watch`.\n\n"
          "--since and --until take no change number. --watch cannot be combined with "
          "--until, and fails when the agent exits.\n\n"
          R"(JSON: {"seq":2, "time":"...", "event":"member-join", "member":"n1", )"

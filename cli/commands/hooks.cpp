@@ -334,11 +334,12 @@ void add_hook_commands(CommandTable& table) {
     table.add<HooksChangeLetters, HooksChangeLetters::Replay>(
         {"hooks replay", topic, "Run a hook again for its dead letters",
          "hooks replay page 17 18\nhooks replay page --all",
-         "Exits with code 4 if one of the numbers is not a dead letter. Replayed events "
-         "ignore `only`, get a full set of retries, and run one by one ahead of queued "
-         "events about the same member. With `debounce`, a later event about that member "
-         "replaces them. After an overtaken letter, the hook gets the latest event about its "
-         "subject again, if it selects that event. User events are not repeated.\n\n"
+         "Exits with code 4 if one of the numbers is not a dead letter. Replayed events ignore "
+         "`only`, get a full set of retries, and run one by one ahead of queued events about the "
+         "same member. With `debounce`, a later event about that member replaces them.\n\n"
+         "A letter is overtaken if a later event has replaced it. After such a letter, the hook "
+         "gets the latest event about its subject again, if it selects that event. A later user "
+         "event does not run again, so replaying an old deploy leaves the old version in place.\n\n"
          R"(JSON: {"hook":"page", "replayed":1, "not_dead":[]})"});
     table.add<HooksChangeLetters, HooksChangeLetters::Drop>(
         {"hooks remove", topic, "Discard dead letters or queued events",
@@ -347,10 +348,13 @@ void add_hook_commands(CommandTable& table) {
          R"(JSON: {"hook":"page", "dropped":1, "not_dead":[]})"});
     table.add_alias("drop");
     table.add<HooksTest>(
-        {"hooks test", topic, "Run a hook once with a synthetic event", "hooks test page",
-         "Prints the hook's output. Exits with code 4 if the hook fails. A test ignores "
-         "the hook's filters and times out after at most a minute. If a command works in your "
-         "shell but fails here, the likely cause is the sandbox of musterd.service.\n\n"
+        {"hooks test", topic, "Run a hook once with a test event", "hooks test page",
+         "The hook really runs, for one of the events in its `on` setting. A member event names "
+         "this host, with its real address and tags, so a hook that removes or fences a failed "
+         "member acts on this host. To prevent that, let the hook check for MUSTER_CAUSE=test.\n\n"
+         "Prints the hook's output. Exits with code 4 if the hook fails. A test ignores the hook's "
+         "filters and times out after at most a minute. If a command works in your shell but fails "
+         "here, the likely cause is the sandbox of musterd.service.\n\n"
          R"(JSON: {"hook":"page", "ok":false, "status":3, "why":"...", "output":"..."})"});
 }
 

@@ -244,7 +244,8 @@ void add_kv_commands(CommandTable& table) {
     table.add<WriteSetting, true>(
         {"kv put", topic, "Set a key", "kv put release v42 --wait\nkv put blocklist -",
          "Returns once the value is stored on this host. With --wait, it exits with code 3 if a "
-         "member has not confirmed it in time, or if another write has won. The write is never "
+         "live member has not confirmed it in time, or if another write has won. It names members "
+         "that have failed or left in a warning, but does not wait for them. The write is never "
          "undone. The limits are 1,024 keys, 64 KiB for a value and 512 KiB in total.\n\n"
          R"(JSON: {"missing":[], "failed":[], "superseded":false}. --wait adds )"
          R"("stopped":[], the hosts that are shut down, and "copies":3.)"});

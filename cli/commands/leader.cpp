@@ -466,9 +466,10 @@ void add_leader_commands(CommandTable& table) {
     table.add<LeaderShow>(
         {"leader", topic, "Show the leader, or change it",
          "leader\nleader --am-i\nleader --wait --timeout 30s",
-         "Exits with code 4 if there is no leader or, with --am-i, if this host is not the"
-         " leader. Exits with code 3 if --timeout expires. The result may be out of date "
-         "at once, so use `muster run` to act as the leader.\n\n"
+         "Exits with code 4 if there is no leader or, with --am-i, if this host is not the leader. "
+         "Exits with code 3 if --timeout expires. Without voters, --am-i fails with code 1 on the "
+         "leader unless you add --unfenced. The result may be out of date at once, so use `muster "
+         "run` to act as the leader. The subcommands need voters.\n\n"
          "Without a leader, `leader` is null in the JSON and `reason` says why. `conflict`"
          " lists any other voter sets that the agent has seen.\n\n"
          R"(JSON: {"mode":"quorum", "fenced":true, "leader":"n1", "addr":"10.0.0.1:7946", )"
@@ -484,8 +485,8 @@ void add_leader_commands(CommandTable& table) {
          "Run this on the leader, or add --forward. Otherwise it exits with code 4. It fails "
          "without any change if the voter does not respond, has just started, is drained or has "
          "priority 0. Another voter can still win the election. The text output waits up to 3 s to "
-         "name the winner, and the exit code is 0 in any case. The JSON is that of `muster leader "
-         "resign`."});
+         "name the winner, and the exit code is 0 whichever voter wins. The JSON is that of "
+         "`muster leader resign`."});
     table.add<LeaderCheckToken>(
         {"leader check-token", topic, "Check whether a fencing token is the newest",
          "leader check-token 7",
@@ -494,30 +495,38 @@ void add_leader_commands(CommandTable& table) {
          R"(JSON: {"newest":true, "term":8})"});
     table.add<LeaderReset>(
         {"leader reset", topic, "Make this host forget its voter set", "leader reset --force",
-         "If `muster leader` reports a conflict between two voter sets, run this on each "
-         "voter of one set. They become spares of the other. Each takes a new voter id, "
-         "and their set's committed state is lost with its last voter. With --force, the "
-         "set's leader may lose its majority.\n\n"
+         "If `muster leader` reports a conflict between two voter sets, run this on each voter of "
+         "one set. Add --force while that set still has a leader. The hosts take new voter ids, "
+         "and become spares of the other set. Once all voters of a set are reset, its records of "
+         "locks and jobs are lost.\n\n"
          R"(JSON: {"id":"e111b4e72d689026", "waits_ms":818})"});
-    table.add<VotersList>(
-        {"voters", topic, "List or change voters", "voters\nvoters replace db-3 db-4 --forward",
-         "A spare is an agent that was started as a voter but is not in the set. A change "
-         "prints the list of voters once it is committed. The leader pauses for 10s "
-         "between changes, so a second change takes that much longer."});
+    table.add<VotersList>({"voters", topic, "List or change voters",
+                           "voters\nvoters replace db-3 db-4 --forward",
+                           "A spare is an agent that was started as a voter but is not in the set. "
+                           "Except for recover, the changes need an elected leader. A change "
+                           "prints the list of voters once it is committed. The leader pauses for "
+                           "10s between changes, so a second change takes that much longer."});
     table.add<VotersList>(
         {"voters list", topic, "List the voters and the spares", "voters list",
          R"(JSON: {"version":4, "target":3, "voters":[{"name":"n1", "id":"...", )"
          R"("reachable":true}, ...], "spares":[{"name":"n4", "reachable":true}]})"});
     table.add<VotersChange, VotersChange::Add>(
         {"voters add", topic, "Make a spare an additional voter", "voters add db-4", on_leader});
-    table.add<VotersChange, VotersChange::Remove>({"voters remove", topic,
-                                                   "Remove a voter without replacing it",
-                                                   "voters remove db-3", on_leader});
+    table.add<VotersChange, VotersChange::Remove>(
+        {"voters remove", topic, "Remove a voter without replacing it", "voters remove db-3",
+         "This also lowers the target. The removed host becomes a spare while it has `voter = "
+         "true`. The leader cannot remove itself, and the command fails unless a majority of the "
+         "remaining voters responds. Run this on the leader, or add --forward. Otherwise it exits "
+         "with code 4."});
     table.add<VotersChange, VotersChange::Replace>({"voters replace", topic,
                                                     "Replace a voter with a spare",
                                                     "voters replace db-3 db-4", on_leader});
     table.add<VotersChange, VotersChange::SetTarget>(
-        {"voters target", topic, "Set the number of voters", "voters target 5", on_leader});
+        {"voters target", topic, "Set the target number of voters", "voters target 5",
+         "While there are fewer voters than the target, the leader adds spares that have responded "
+         "for 30 s. To go from one odd number to the next, it waits for two spares. A lower target "
+         "removes no voter, so use `muster voters remove` for that. Run this on the leader, or add "
+         "--forward. Otherwise it exits with code 4."});
     table.add<VotersChange, VotersChange::SetLease>(
         {"voters lease", topic, "Change the length of the leader's lease",
          "voters lease 5s --forward",

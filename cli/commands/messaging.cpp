@@ -175,7 +175,8 @@ struct SendQuery final : Command {
                      "like --tag, but matches anywhere, as in Serf: role=web also selects webdb");
         flags.option("--timeout", "DURATION", request.timeout,
                      "the longest wait for responses (default: depends on the cluster size)");
-        flags.toggle("--require-all", require_all, "fail unless every matching member succeeds");
+        flags.toggle("--require-all", require_all,
+                     "fail unless every matching member that has not left succeeds");
         flags.toggle("--no-ack", no_ack, "do not request acknowledgements");
         flags
             .option("--relay-factor", "N", request.relay_factor,
@@ -345,15 +346,18 @@ void add_messaging_commands(CommandTable& table) {
         {"query", Topic::Messages, "Send a query and print the responses",
          "query uptime\nquery load 15m --tag role=web --timeout 2s",
          "Prints the responses as they arrive, and then why the other members sent none. A failed "
-         "hook's output stays on its host, unless the hook sets `share_error_output`. A hook that "
-         "is still running at the timeout continues until its own. "
-         "Returns once every member that matches in this agent's "
-         "list has answered. It waits for the timeout if none matches, or if a Serf agent, an "
-         "older musterd or a client that streams the query stays silent. A missing tag counts as "
-         "empty. Relays help to tolerate packet loss. JSON payloads are in base64.\n\n"
-         "With --require-all, the exit code is 4 if no member matches, or if one is unknown or "
-         "down, has no hook or fails. Otherwise it is 3 if a member has not finished in time. A "
-         "hook that succeeds without output counts as a success.\n\n"
+         "hook's output stays on its host, unless the hook sets `share_error_output`. A response "
+         "may have about 1 KiB (`query_response_size_limit`), and a larger one is not sent. A hook "
+         "that is still running when the query ends continues until the hook's own timeout.\n\n"
+         "The command returns once every live member that matches in this agent's list has "
+         "answered. It waits for the timeout if none matches, or if a Serf agent, an older musterd "
+         "or a client that streams the query stays silent. A missing tag counts as empty. Relays "
+         "help to tolerate packet loss. JSON payloads are in base64.\n\n"
+         "With --require-all, the exit code is 4 if no member matches, or if a matching one is "
+         "listed as failed or has no hook. It is also 4 if a hook fails, is skipped or prints too "
+         "much. Otherwise it is 3 if a member has not finished in time. A hook that succeeds "
+         "without output counts as a success. A member that has left, as during a reboot, is "
+         "ignored. If --member names such a member, or an unknown one, the exit code is 4.\n\n"
          R"(JSON: {"type":"ack", "from":"n2"} or {"type":"response", "from":"n2", )"
          R"("payload":"MS4wMgo="}, and finally {"type":"done", "acks":2, "responses":1, )"
          R"("lost":0, "unanswered":[{"from":"n3", "outcome":"failed", "detail":"..."}]}. )"

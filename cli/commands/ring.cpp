@@ -360,9 +360,10 @@ void add_ring_commands(CommandTable& table) {
          R"(JSON: {"ring":"default", "moved":0.25, "exact":true, ..., "moves":[{"from":"n1",)"
          R"( "to":"n4", "share":0.08}, ...]})"});
     table.add<RingStatus>(
-        {"ring status", topic, "Check that all agents use the same ring",
+        {"ring status", topic, "Check that all live agents use the same ring",
          "ring status --timeout 2s",
-         "Exits with code 4 if an agent uses a different ring or does not respond.\n\n"
+         "Exits with code 4 if a live agent uses a different ring or does not respond. Members "
+         "that have failed or left are not asked.\n\n"
          R"(JSON: {"fingerprint":"9f0c...", "agree":["n1"], "differ":[], "silent":[], ...})"});
 }
 

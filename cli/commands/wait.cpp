@@ -131,7 +131,7 @@ struct WaitForCluster final : Command {
                     "there are at least N voters, and all are reachable")
             .check(format::whole_number_error);
         flags.toggle("--ring-agreed", ring_agreed,
-                     "all agents use the same ring, and no change is pending");
+                     "all live agents use the same ring, and no change is pending");
         flags
             .option("--ring", "NAME", ring,
                     "the ring for --ring-agreed (default: 'default', or else the first)")

@@ -342,8 +342,9 @@ void add_init_command(CommandTable& table) {
          "musterd.toml if there is none. It does not start the agent. If the agent is running in "
          "an encrypted cluster, that cluster keeps its key.\n\n"
          "If the admin key is lost or stolen, run `muster init --force` and restart the agent. "
-         "Then invite every host again, enrol it with --force, restart it, and finally run "
-         "`muster keys rotate`. Leave a compromised host out, and evict it instead.\n\n"
+         "Then invite every other host again, enrol it with --force and restart it, but leave a "
+         "compromised host out. Finally run `muster evict` for that host if `muster members` lists "
+         "it, and otherwise `muster keys rotate`.\n\n"
          "--force keeps the host in its cluster, also on a cloned disk. To start a separate "
          "cluster, first stop the agent and empty its data directory.\n\n"
          R"(JSON: {"name":"n1", "key":"1a2b3c4d", "admin_key":"...", "identity":"..."})"});
@@ -352,10 +353,12 @@ void add_init_command(CommandTable& table) {
 void add_enrol_command(CommandTable& table) {
     table.add<EnrolHost>(
         {"enrol", Topic::Hosts, "Store the identity from `muster invite`", "enrol < n2.identity",
-         "Reads the identity from standard input, and checks it with the hosts that it names. It "
-         "writes an empty musterd.toml if there is none, and does not start the agent. An identity "
-         "that is damaged or evicted is refused, and nothing is overwritten. The spelling enroll "
-         "works too.\n\n"
+         "Reads the identity from standard input, and refuses a damaged one. It writes an empty "
+         "musterd.toml if there is none, and does not start the agent. The spelling enroll works "
+         "too.\n\n"
+         "The command checks the identity with the hosts that it names, and refuses an evicted one "
+         "without overwriting anything. If none of them answers, it warns and stores the identity "
+         "unchecked. That is always the case in a cluster with a `label`.\n\n"
          R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});
     table.add_alias("enroll");
 }

@@ -270,11 +270,13 @@ ExitStatus KeyChange::run(const Context& context, Client& client) const {
 void add_evict_command(CommandTable& table) {
     table.add<EvictHost>(
         {"evict", Topic::Hosts, "Remove a host, and replace the key that it knows", "evict n3",
-         "Run it on any other member. It takes about 7 s, and no agent restarts. It asks first if "
+         "Run it on any other member, with the admin key. The host may be running, or may have "
+         "failed or left. The eviction takes about 7 s, and no agent restarts. It asks first if "
          "the new key would cut off live members that have no identity, or if the voters would "
          "lose their majority.\n\n"
-         "Exits with code 3, and names them, if listed hosts have not confirmed the new key. The "
-         "eviction still holds, and those hosts catch up when they return.\n\n"
+         "If other invited hosts have not confirmed the new key, for example because they are shut "
+         "down, the command names them and exits with code 3. The eviction still holds, and those "
+         "hosts catch up when they return.\n\n"
          R"(JSON: {"step":"done", "evicted":"n3", "from":"1a2b3c4d", "to":"5e6f7a8b", "waiting":[]})"});
 }
 

@@ -191,8 +191,8 @@ std::string key_status_json(std::span<const MemberKeys> members) {
 
 void add_key_commands(CommandTable& table) {
     constexpr std::string_view exit_codes =
-        "Exits with code 1 if a member reports an error, or else with code 3 if a live "
-        "member does not respond.\n\n"
+        "Only live members take part. Exits with code 1 if a member reports an error, or else with "
+        "code 3 if a live member does not respond.\n\n"
         R"(JSON: {"ok":3, "total":4, "keys":null, "errors": {"n4":"..."}, "silent":[], ...})";
     table.add<KeyStatus>(
         {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate",
@@ -212,13 +212,13 @@ void add_key_commands(CommandTable& table) {
          R"("primary":"1a2b3c4d", "keys":1, "asked":true, "answered":true}]})"});
     add_rotate_command(table);
     table.add<KeyOperation, &commands::install_key>({"keys install", Topic::Agent,
-                                                     "Add a key to every member's keyring",
+                                                     "Add a key to every live member's keyring",
                                                      "keys install -", exit_codes});
-    table.add<KeyOperation, &commands::use_key>({"keys use", Topic::Agent,
-                                                 "Make every member encrypt with an installed key",
-                                                 "keys use -", exit_codes});
+    table.add<KeyOperation, &commands::use_key>(
+        {"keys use", Topic::Agent, "Make every live member encrypt with an installed key",
+         "keys use -", exit_codes});
     table.add<KeyOperation, &commands::remove_key>({"keys remove", Topic::Agent,
-                                                    "Remove a key from every member's keyring",
+                                                    "Remove a key from every live member's keyring",
                                                     "keys remove -", exit_codes});
     add_keygen_command(table);
 }

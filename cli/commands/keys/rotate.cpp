@@ -199,15 +199,17 @@ void add_rotate_command(CommandTable& table) {
         {"keys rotate", Topic::Agent, "Replace the cluster's key with a new one",
          "keys rotate\nkeys rotate --resume",
          "On a host with an identity, this works like `muster evict` without evicting anyone. It "
-         "needs the admin key, and hosts that are down catch up by themselves. The rest of this "
-         "text is about a shared keyring.\n\n"
+         "needs the admin key, and hosts that are down catch up by themselves. Anyone with a copy "
+         "of an identity can fetch the new key too. The rest of this text is about a shared "
+         "keyring.\n\n"
          "Installs a new key, makes it the primary key and removes the old one. Each step "
          "waits for all members that have not left. Exits with code 3 if the rotation "
          "stops early. Any member can then resume it.\n\n"
-         "A stopped rotation names the members that did not confirm, which may have "
-         "failed. It does not roll back, and all members can still communicate. --force "
-         "cuts those members off, and prints how to give them the new key. A member that "
-         "has left or is no longer listed also needs the new key before it can rejoin.\n\n"
+         "A stopped rotation names the members that did not confirm, which may have failed. It "
+         "does not roll back, and all members can still communicate. --force cuts those members "
+         "off, and prints how to give them the new key. A member that has left, as during a "
+         "reboot, or is no longer listed does not stop the rotation. It cannot rejoin until you "
+         "give it the new key.\n\n"
          "--to is needed only for a key that this command did not generate. The JSON has "
          "one line per step, and --show adds `key`.\n\n"
          R"(JSON: {"step":"install", "from":"1a2b3c4d", "to":"5e6f7a8b", "waiting":[]})"});

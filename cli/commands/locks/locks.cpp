@@ -162,12 +162,11 @@ void add_lock_commands(CommandTable& table) {
          "lock db-migrate -- /usr/local/bin/migrate\n"
          "lock backup --limit 3 -- /usr/local/bin/backup\n"
          "lock upgrade --limit 2 --keep -- /usr/local/bin/upgrade",
-         "Waits for the lock in the order of arrival, runs the command, and releases the "
-         "lock when it exits. Drained hosts wait behind the others. "
-         "It works on any member of a cluster that has voters. The "
-         "command keeps running through a change of leader or a restart of the agent, and "
-         "is terminated before the lease expires. $MUSTER_LOCK_TOKEN holds its fencing "
-         "token.\n\n"
+         "Waits for the lock in the order of arrival, runs the command, and releases the lock when "
+         "it exits. Drained hosts wait behind the others. It works on any member of a cluster that "
+         "has voters. The command keeps running through a change of leader or a restart of the "
+         "agent, provided that the lease is renewed in time. Otherwise it is terminated before the "
+         "lease expires. $MUSTER_LOCK_TOKEN holds its fencing token.\n\n"
          "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
          "after signal N), or with --lost-status if the lock is lost. Exits with code 4 if"
          " the lock was not acquired in time, and with code 1 after an error.\n\n"
@@ -177,8 +176,11 @@ void add_lock_commands(CommandTable& table) {
          "there is no agent or no leader. Even --no-wait waits up to 10s for a leader, and"
          " for a new leader's grace period. SIGTERM, SIGINT and SIGHUP end the wait with "
          "code 128+N, or are passed on once the command runs.\n\n"
-         "--limit is from 1 to 256, --ttl is from 2 to 60 whole seconds, and --grace must "
-         "be less than 70% of the TTL."});
+         "With --keep, the lock belongs to the member, and the command is not supervised. Another "
+         "--keep command on that member starts at once, even while the first still runs. --keep "
+         "needs full access, which app_users and lock_users lack.\n\n"
+         "--limit is from 1 to 256, --ttl is from 2 to 60 whole seconds, and --grace must be less "
+         "than 70% of the TTL."});
     table.add<ListLocks>(
         {"locks", topic, "List the holders of locks, and their waiters",
          "locks\nlocks backup --format json",
@@ -198,20 +200,20 @@ void add_lock_commands(CommandTable& table) {
     table.add<OnceCommand>(
         {"once", topic, "Run a job on at most one member in each period",
          "once report --every 1h -- /usr/local/bin/report",
-         "Put the same line in the crontab of several members. The first to claim the "
-         "current period runs the command. Periods start at multiples of --every since "
-         "1970-01-01 00:00 UTC, or as --time-zone and --offset shift them. A start up to 5s early "
-         "counts for the "
-         "coming period.\n\n"
+         "Put the same line in the crontab of several members of a cluster that has voters. The "
+         "first to claim the current period runs the command. Periods start at multiples of "
+         "--every since 1970-01-01 00:00 UTC, or as --time-zone and --offset shift them. A start "
+         "up to 5s early counts for the coming period.\n\n"
          "Exits with the command's exit code on the member that runs it, and with code 0 "
          "on the others. Exits with code 1 if the period could not be claimed, for example"
          " because there is no leader.\n\n"
          "The other members print a message only on a terminal or to systemd's journal. A program "
          "that is missing or not executable gives code 127 or 126, and leaves the period to "
          "another member.\n\n"
-         "--every is at most 366d, in whole seconds. The command gets the period's start "
-         "in $MUSTER_PERIOD, in seconds since 1970. It is not supervised, and is not "
-         "repeated if it fails."});
+         "--every is at most 366d, in whole seconds. The command gets the period's start in "
+         "$MUSTER_PERIOD, in seconds since 1970. It is not supervised, and is not repeated if it "
+         "fails. A run that outlasts its period can overlap the next one, unless it also takes a "
+         "lock."});
 }
 
 }  // namespace muster::cli

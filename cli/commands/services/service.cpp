@@ -210,20 +210,20 @@ void add_local_service_commands(CommandTable& table) {
          "while the agent is down.\n\n"
          "The --ready options are tried every 250ms, for up to 10s each, until they have passed "
          "once. SCRIPT gets the instance's address in MUSTER_ADDR.\n\n"
-         "On SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the command gets"
-         " the signal after --linger, when other hosts have stopped using it. A second "
-         "signal ends the wait.\n\n"
+         "On SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the command gets the "
+         "signal after --linger, so that other hosts have time to stop using it. A second signal "
+         "ends the wait.\n\n"
          "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
          "after signal N).\n\n"
-         "--linger is at most 1h. SIGHUP, SIGUSR1 and SIGUSR2 are passed on at once. "
-         "Signals go to the main process, and those that stop it also to the children of a shell. "
-         "Processes that outlast --wait-children, or a killed muster, get SIGTERM, and "
-         "SIGKILL 10s later.\n\n"
-         "An undeclared instance needs --port, may have a --weight from 0 to 100, and is "
-         "listed only while it is attached. If the options contradict a declaration, "
-         "muster exits with code 1 without starting the command. If the agent is down or "
-         "refuses the instance, muster prints the reason and retries. It looks for a "
-         "restarted agent every 50ms."});
+         "--linger is at most 1h. SIGHUP, SIGUSR1 and SIGUSR2 are passed on at once. Signals go to "
+         "the command's main process. If that is a shell, the signals that stop it also go to its "
+         "children. Processes that remain after --wait-children, or after muster itself is killed, "
+         "get SIGTERM, and SIGKILL 10s later.\n\n"
+         "An undeclared instance needs --port, may have a --weight from 0 to 100, and is listed "
+         "only while it is attached. A declared instance needs an `attached` check. If it has "
+         "none, or if the options contradict the declaration, muster exits with code 1 without "
+         "starting the command. If the agent is down or refuses the instance, muster prints the "
+         "reason and retries. It looks for a restarted agent every 50ms."});
     table.add<ReportService, true>(
         {"service pass", topic, "Report that an instance works", "service pass worker",
          R"(The instance must be declared with check = "ttl". It goes down unless the next )"
@@ -236,9 +236,9 @@ void add_local_service_commands(CommandTable& table) {
     table.add<DrainService, false>(
         {"service drain", topic, "Stop or resume the traffic to one instance",
          "service drain on web --for 10m\nservice drain off web --member web-2",
-         "A drained instance is announced as down, even if it, the agent or the host restarts. The "
-         "command returns once the instance's host has stored the change. Without on or off, it "
-         "starts a drain.\n\n"
+         "A drained instance is announced as down, even if it restarts. With a data directory, the "
+         "drain also survives a restart of the agent or the host. The command returns once the "
+         "instance's host has stored the change. Without on or off, it starts a drain.\n\n"
          R"(JSON: {"drained":true})"});
     table.add<DrainService, true>({"service undrain", topic, "The same as `service drain off`",
                                    "service undrain web", R"(JSON: {"drained":false})"});

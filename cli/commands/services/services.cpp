@@ -367,9 +367,9 @@ void add_service_commands(CommandTable& table) {
     table.add<PickInstance>(
         {"pick", topic, "Print the address of a healthy instance",
          "pick web\npick cache --key user:42 -n 2\npick db --instance-tag replica --by nearest",
-         "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy. The JSON has "
-         "the `instances` of `muster services`. --key ignores extra instances, and counts them in "
-         "a warning and in `ignored_extras`."});
+         "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy. The JSON has the "
+         "`instances` of `muster services`. --key ignores `prefer_tag`. It also ignores extra "
+         "instances, and counts them in a warning and in `ignored_extras`."});
 }
 
 }  // namespace muster::cli

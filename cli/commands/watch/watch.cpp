@@ -34,7 +34,8 @@ struct WatchCommand final : Command {
 
     void declare(FlagSet& flags) override {
         flags.option("--on", "EVENTS", on,
-                     "only these events, as in a hook's `on` setting (default: all)");
+                     "only these events, as in a hook's `on` setting (default: all, which omits "
+                     "host-readmitted and unfenced-leader)");
         flags
             .option("--from", "SEQ", from,
                     "start at this change number, or at the oldest for 0 (default: the next "
@@ -513,10 +514,12 @@ void add_watch_command(CommandTable& table) {
          "last "
          "value counts.\n\n"
          "--name, --retries, --timeout, --shutdown-grace and --on-failure need CMD. The two "
-         "durations may be at most 24h. Retries "
-         "have a hook's delays and block all later events. The cursor is replaced "
-         "atomically after each success, so a watch that stopped tries the failed event "
-         "again at its next start. Give each watch its own cursor.\n\n"
+         "durations may be at most 24h. Retries have a hook's delays and block all later events. "
+         "The cursor is replaced atomically after each success, so a watch that stopped tries the "
+         "failed event again at its next start. Give each watch its own cursor.\n\n"
+         "With --name and --cursor, the watch tells its agent while CMD is failing. `muster "
+         "doctor` then shows a note, which becomes a problem once one event has failed for a "
+         "minute longer than --timeout.\n\n"
          "If events have expired from the journal, the watch prints a gap, or runs CMD "
          "with MUSTER_EVENT=resync and the member list. If the journal's id has changed, "
          "the gap's `to` is null and $MUSTER_LOST is 0. The events of the new journal "
