@@ -226,6 +226,8 @@ void HookAgents::apply(HostId host, const hooks::Scheduler::Actions& actions) {
                       remote::Call{question.member, question.body, question.timeout});
         });
     }
+    if (actions.looks_up_leader)
+        later(host, {}, [this, host] { sim_.leader_request(host, election::QueryLeader{}); });
     for (const hooks::Scheduler::Start& start : actions.starts)
         execute(host, start);
 }

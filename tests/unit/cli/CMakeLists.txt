@@ -20,6 +20,7 @@ muster_test(cli_tests
     locks_test.cpp
     members_test.cpp
     messaging_test.cpp
+    outcomes_test.cpp
     output_file_test.cpp
     proxy_config_test.cpp
     render_test.cpp

@@ -7,6 +7,7 @@ muster_test(hooks_tests
     invocation_json_test.cpp
     invocation_test.cpp
     net_change_test.cpp
+    quorum_check_test.cpp
     replay_test.cpp
     scheduler_test.cpp
     survey_test.cpp
