@@ -63,6 +63,7 @@ add_library(muster_cli STATIC
     commands/wait.cpp
     commands/watch/cursor.cpp
     commands/watch/event_command.cpp
+    commands/watch/failure_reporter.cpp
     commands/watch/hook_environment.cpp
     commands/watch/watch.cpp
     commands/wrapper.cpp

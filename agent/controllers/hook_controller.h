@@ -1,4 +1,5 @@
-// HookController serves the API's requests about hooks, from the dispatcher and the journal.
+// HookController serves the API's requests about hooks, from the dispatcher and the journal. It
+// also holds the reports of failing watches.
 #pragma once
 
 #include <utility>
@@ -8,6 +9,7 @@
 #include "agent/features/hooks/runner/dispatcher.h"
 #include "agent/features/hooks/runner/secrets.h"
 #include "agent/frontends/api/backend/hooks.h"
+#include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/storage/journal/journal.h"
 
@@ -16,8 +18,8 @@ namespace muster {
 class HookController final : public api::HookBackend, public StatusSource {
 public:
     HookController(hooks::Dispatcher& dispatcher, journal::Journal& journal,
-                   const NodeDriver& driver)
-        : dispatcher_(dispatcher), journal_(journal), driver_(driver) {}
+                   const NodeDriver& driver, const EventLoop& loop)
+        : dispatcher_(dispatcher), journal_(journal), driver_(driver), loop_(loop) {}
 
     const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
     std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
@@ -47,6 +49,10 @@ public:
                    std::function<void(const Result<hooks::HookTest>&)> done) override {
         dispatcher_.test(hook, done);
     }
+    Result<api::WatchReportReply> record_watch_report(std::optional<std::uint32_t> user,
+                                                      const api::WatchReport& report) override {
+        return watches_.record(loop_.now(), user, report);
+    }
 
     void add_warnings(diagnostics::Report& report) const override {
         diagnose(diagnostics::HookFacts{.hooks = hook_status()}, report);
@@ -60,13 +66,16 @@ public:
                 mode == election::Mode::View && knows_cluster(driver_.node().start_phase()),
                 mode == election::Mode::Off,
                 mode == election::Mode::Quorum,
-                status.leader.value_or("")};
+                status.leader.value_or(""),
+                watches_.failing(loop_.now())};
     }
 
 private:
     hooks::Dispatcher& dispatcher_;
     journal::Journal& journal_;
     const NodeDriver& driver_;
+    const EventLoop& loop_;
+    diagnostics::WatchReports watches_;
 };
 
 }  // namespace muster

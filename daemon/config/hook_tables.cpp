@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "agent/features/hooks/name.h"
 #include "agent/features/hooks/filter.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
@@ -24,13 +25,6 @@ bool is_letter(char c) {
 
 bool is_digit(char c) {
     return c >= '0' && c <= '9';
-}
-
-bool is_valid_hook_name(std::string_view text) {
-    return !text.empty() && text.size() <= hooks::max_name_size && text.front() != '-' &&
-           text.front() != '.' && std::all_of(text.begin(), text.end(), [](char c) {
-               return is_letter(c) || is_digit(c) || c == '.' || c == '_' || c == '-';
-           });
 }
 
 bool matches_any(const hooks::EventSet& on, bool (*predicate)(Kind)) {
@@ -90,7 +84,7 @@ private:
         const std::string& name = spec_.name;
         if (find("name") == nullptr) {
             fail("name", "is required");
-        } else if (!is_valid_hook_name(name)) {
+        } else if (!hooks::is_valid_name(name)) {
             fail("name",
                  "must be 1 to " + std::to_string(hooks::max_name_size) +
                      " ASCII letters, digits, '-', '_' or '.', and must not start with '-' or '.'");

@@ -12,5 +12,6 @@ add_library(muster_diagnostics STATIC
     loop_lag.cpp
     member_notes.cpp
     partition_detector.cpp
-    service_findings.cpp)
+    service_findings.cpp
+    watch_reports.cpp)
 target_link_libraries(muster_diagnostics PUBLIC muster_events muster_hooks muster_node PRIVATE muster_api_protocol)

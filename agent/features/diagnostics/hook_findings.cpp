@@ -130,14 +130,18 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
     }
 }
 
+// Returns how long an event may wait for a command with this timeout, before that is a problem.
+Duration normal_delay(Duration timeout) {
+    return timeout + hooks::max_wait_for_leader;
+}
+
 // Reports events that have waited for longer than the hook's settings explain. Until then, a
 // failure is only a note, because a retry may succeed.
 void check_hook_backlogs(const HookFacts& facts, Report& out) {
     for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
         const hooks::HookStatus& hook = facts.hooks[i];
         const hooks::Spec& spec = facts.hook_specs[i];
-        const Duration normal =
-            spec.timeout + spec.batch + spec.debounce + hooks::max_wait_for_leader;
+        const Duration normal = normal_delay(spec.timeout) + spec.batch + spec.debounce;
         if (hook.breaker != hooks::CircuitBreaker::State::Closed)
             continue;
         if (hook.oldest <= normal || hook.waiting <= hook.running) {
@@ -159,6 +163,27 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
     }
 }
 
+// The same rule for the command of a watch. A skipped event delays no other, so it is only a note.
+void check_watches(const HookFacts& facts, Report& out) {
+    for (const FailingWatch& watch : facts.watches) {
+        const std::string subject = "watch " + watch.name;
+        const std::string why = format::printable(watch.why);
+        const std::string advice = "read the command's output with `journalctl -u musterd-hook@" +
+                                   watch.name + "`, or wherever that watch's output goes";
+        if (watch.blocked_for > normal_delay(watch.timeout)) {
+            out.add({subject + " keeps failing",
+                     "its command has failed on one event for " +
+                         rounded(std::chrono::floor<std::chrono::seconds>(*watch.blocked_for)) +
+                         ", and later events wait; last error: " + why,
+                     advice + "; repair the command, and the watch retries the event"});
+        } else {
+            out.notes.push_back(subject +
+                                (watch.blocked_for ? " is failing (" : " skipped its last event (") +
+                                why + "): " + advice);
+        }
+    }
+}
+
 }  // namespace
 
 void diagnose_configuration(const HookFacts& facts, Report& out) {
@@ -170,6 +195,7 @@ void diagnose(const HookFacts& facts, Report& out) {
     diagnose_configuration(facts, out);
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);
+    check_watches(facts, out);
 }
 
 }  // namespace muster::diagnostics

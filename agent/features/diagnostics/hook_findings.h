@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/features/diagnostics/report.h"
+#include "agent/features/diagnostics/watch_reports.h"
 #include "agent/features/hooks/scheduler.h"
 
 namespace muster::diagnostics {
@@ -13,6 +14,7 @@ struct HookFacts {
     bool election_is_off = false;
     bool has_voters = false;
     Bytes leader = {};  // empty if none is known
+    std::vector<FailingWatch> watches = {};
 };
 
 void diagnose(const HookFacts& facts, Report& out);

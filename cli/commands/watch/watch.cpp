@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/features/hooks/name.h"
 #include "agent/features/hooks/scheduler.h"
 #include "agent/frontends/api/client/reconnecting_client.h"
 #include "agent/frontends/api/client/watch_cursor.h"
@@ -15,6 +16,7 @@
 #include "cli/commands/history.h"
 #include "cli/commands/watch/cursor.h"
 #include "cli/commands/watch/event_command.h"
+#include "cli/commands/watch/failure_reporter.h"
 #include "cli/commands/watch/hook_environment.h"
 
 namespace muster::cli {
@@ -31,6 +33,7 @@ struct WatchCommand final : Command {
     std::optional<Duration> timeout;
     std::optional<Duration> shutdown_grace;
     std::string on_failure = "stop";
+    bool reports_failures = false;  // both --name and --cursor were given
 
     void declare(FlagSet& flags) override {
         flags.option("--on", "EVENTS", on,
@@ -81,22 +84,13 @@ struct WatchCommand final : Command {
                    format::duration_to_string(*shutdown_grace);
         }
         const bool is_default = name.empty();
+        reports_failures = !is_default && !cursor.empty();
         if (is_default)
             name = cursor.empty() ? "watch" : cursor.substr(cursor.rfind('/') + 1);
-        if (command.empty() || is_hook_name(name))
+        if (command.empty() || hooks::is_valid_name(name))
             return {};
         return "--name: invalid name '" + name + (is_default ? "' (the cursor's file name)" : "'") +
                ": use 1 to 64 letters, digits, '-', '_' or '.', not starting with '-' or '.'";
-    }
-
-    // The name follows the rules for hooks, because it appears between two colons in each key.
-    static bool is_hook_name(std::string_view text) {
-        const auto is_allowed = [](char c) {
-            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                   c == '.' || c == '_' || c == '-';
-        };
-        return !text.empty() && text.size() <= hooks::max_name_size && text.front() != '-' &&
-               text.front() != '.' && std::all_of(text.begin(), text.end(), is_allowed);
     }
 
     ExitStatus run(const Context& context) override;
@@ -127,6 +121,8 @@ public:
         spec_.name = options.name;
         spec_.timeout = options.timeout.value_or(std::chrono::seconds(60));
         spec_.retries = static_cast<unsigned>(options.retries);
+        if (options.reports_failures)
+            reporter_.emplace(context.target(), spec_.name, spec_.timeout);
     }
 
     ExitStatus run();
@@ -151,6 +147,7 @@ private:
     void finish_leadership(Client& client, const api::WatchRecord& unhandled);
     Result<std::optional<api::Value>> next_record(Client& client);
     bool attempt(hooks::Call& call, unsigned& failures);
+    EventCommand::Outcome run_and_report(const process::Command& command);
     void pause(Clock::time_point until);
     void advance();
     void save();
@@ -159,6 +156,7 @@ private:
     const Context& context_;
     const WatchCommand& options_;
     std::optional<EventCommand> command_;  // nullopt if events are printed
+    std::optional<FailureReporter> reporter_;
     const bool handles_leader_lost_ =
         !options_.command.empty() &&
         api::watched_events(options_.on)->contains(history::Kind::LeaderLost, {});
@@ -450,8 +448,7 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
                                invocation.environment.end());
     command.input = std::move(invocation.input);
     command.capture_output = false;
-    const EventCommand::Outcome outcome =
-        command_->run(command, spec_.timeout, options_.shutdown_grace.value_or(Duration::zero()));
+    const EventCommand::Outcome outcome = run_and_report(command);
     if (outcome.result)
         return true;
     if (command_->stop_requested())
@@ -467,6 +464,8 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
         }
         if (options_.on_failure == "skip") {
             context_.warn(text + "; skipping it");
+            if (reporter_)
+                reporter_->on_event_skipped();
             return true;
         }
         std::string how = options_.cursor.empty() ? " with --from " + seq : "";
@@ -488,6 +487,18 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
     context_.warn(text);
     pause(Clock::now() + delay);
     return false;
+}
+
+EventCommand::Outcome Watcher::run_and_report(const process::Command& command) {
+    if (reporter_)
+        reporter_->on_run_started();
+    EventCommand::Outcome outcome =
+        command_->run(command, spec_.timeout, options_.shutdown_grace.value_or(Duration::zero()));
+    if (reporter_ && outcome.result)
+        reporter_->on_run_succeeded();
+    else if (reporter_ && !command_->stop_requested())  // an interrupted command has not failed
+        reporter_->on_run_failed(outcome.result.error().text);
+    return outcome;
 }
 
 ExitStatus WatchCommand::run(const Context& context) {

@@ -30,6 +30,10 @@ public:
     const std::vector<hooks::Spec>& hook_specs() const override;
     std::vector<hooks::HookStatus> hook_status() const override;
     std::string outbox_error() const override;
+    Result<api::WatchReportReply> record_watch_report(std::optional<std::uint32_t> /*user*/,
+                                                      const api::WatchReport& /*report*/) override {
+        return api::WatchReportReply{};
+    }
     void when_stored(std::function<void(const Result<void>&)> done) override {
         done(store_error.empty() ? Result<void>() : Error{store_error});
     }

@@ -3,12 +3,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "agent/features/history/outbox.h"
 #include "agent/features/hooks/scheduler.h"
 #include "agent/features/hooks/spec.h"
+#include "agent/frontends/api/protocol/watch_report.h"
 #include "swim/base/result.h"
 
 namespace muster::api {
@@ -39,6 +41,9 @@ public:
     // Runs the hook once, now, with a synthetic event.
     virtual void test_hook(const std::string& hook,
                            std::function<void(const Result<hooks::HookTest>&)> done) = 0;
+    // Records the report of a watch for `muster doctor`. `user` is known only on the Unix socket.
+    virtual Result<WatchReportReply> record_watch_report(std::optional<std::uint32_t> user,
+                                                         const WatchReport& report) = 0;
 };
 
 }  // namespace muster::api

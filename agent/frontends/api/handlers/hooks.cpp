@@ -142,6 +142,11 @@ void test_hook(HookBackend& backend, const HookTestRequest& request,
     }));
 }
 
+void record_watch_report(HookBackend& backend, const WatchReport& report,
+                         const Call<WatchReportReply>& call) {
+    call.finish(backend.record_watch_report(call.caller().access().uid, report));
+}
+
 }  // namespace
 
 void add_hook_handlers(Router& router, Backend& backend) {
@@ -150,6 +155,7 @@ void add_hook_handlers(Router& router, Backend& backend) {
     router.add(commands::hooks_replay, change_letters<LetterAction::Replay>, backend.hooks);
     router.add(commands::hooks_drop, change_letters<LetterAction::Drop>, backend.hooks);
     router.add(commands::hooks_test, test_hook, backend.hooks);
+    router.add(commands::watch_report, record_watch_report, backend.hooks);
 }
 
 }  // namespace muster::api
