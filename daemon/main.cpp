@@ -43,6 +43,7 @@ constexpr int exit_invalid_config = 2;
 AgentConfig take_agent_config(Settings& settings) {
     AgentConfig config = std::move(settings.agent);
     config.version = MUSTER_VERSION;
+    config.allows_unencrypted = settings.allow_unencrypted;
     if (settings.serves_http)
         config.http = std::move(settings.http);
     return config;

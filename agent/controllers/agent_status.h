@@ -23,6 +23,7 @@ struct AgentStatus {
     unsigned voters_reachable = 0;  // only in quorum mode
     unsigned voters_needed = 0;
     bool drained = false;
+    bool unencrypted = false;  // see StatusController::encryption_note()
 };
 
 }  // namespace muster

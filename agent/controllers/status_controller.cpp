@@ -119,6 +119,7 @@ AgentStatus StatusController::summary() const {
     status.voters_reachable = election.reachable;
     status.voters_needed = election.needed;
     status.drained = agent_.driver.node().draining();
+    status.unencrypted = encryption_note().has_value();
     return status;
 }
 
@@ -169,6 +170,26 @@ std::vector<std::string> StatusController::key_warnings() const {
         }
     }
     return all;
+}
+
+std::optional<std::string_view> StatusController::encryption_note() const {
+    const swim::Seal& seal = agent_.seal;
+    if (agent_.allows_unencrypted || agent_.transport.bound().is_loopback())
+        return std::nullopt;
+    if (!seal.has_keys()) {
+        return "gossip is not encrypted, so anyone who can reach this port can read it and join "
+               "the cluster: use invitations or a keyring (see docs/security.md), or set "
+               "allow_unencrypted = true to accept this";
+    }
+    if (!seal.requires_encryption()) {
+        return "gossip that is not encrypted is accepted, so anyone who can reach this port can "
+               "join the cluster: turn verify_incoming on once all members encrypt";
+    }
+    if (!seal.encrypts()) {
+        return "outgoing gossip is not encrypted, so anyone on this network can read it: turn "
+               "verify_outgoing on once all members have the key";
+    }
+    return std::nullopt;
 }
 
 // Returns the facts that both `muster info` and `muster doctor` report.
@@ -269,6 +290,8 @@ diagnostics::MemberFacts StatusController::member_facts() const {
 std::vector<std::string> StatusController::notes(api::Audience audience) const {
     diagnostics::Report report{.audience = audience};
     diagnose(member_facts(), report);
+    if (const auto note = encryption_note())
+        report.notes.emplace_back(*note);
     if (agent_.driver.leader().voters.size() == 2) {
         report.notes.emplace_back(
             "there are two voters, so the loss of either stops the leader and the locks: add a "

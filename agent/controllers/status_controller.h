@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "agent/controllers/agent_status.h"
@@ -43,6 +44,7 @@ public:
         const std::string& version;
         const std::string& api_path;
         const std::string& keyring_file;
+        bool allows_unencrypted;
         const store::LossLog& losses;
         const api::ServerConfig& api_config;
         const ConfigReloader& reloader;
@@ -71,6 +73,9 @@ private:
     // Returns a text such as "3 of 10 known members reachable since 03:12", or nullopt if at least
     // half are reachable.
     std::optional<std::string> partition_warning() const;
+    // Returns a note if other hosts can read the gossip or join without a key, unless the operator
+    // has accepted that.
+    std::optional<std::string_view> encryption_note() const;
     diagnostics::Facts shared_facts() const;
     diagnostics::MemberFacts member_facts() const;
     void add_network_facts(diagnostics::Facts& facts) const;

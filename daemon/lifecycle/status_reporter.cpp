@@ -35,6 +35,8 @@ std::string status_text(const AgentStatus& agent_status) {
         text += ", " + std::to_string(agent_status.known - agent_status.alive) + " unreachable";
     if (agent_status.drained)
         text += "; this host is drained";
+    if (agent_status.unencrypted)
+        text += "; not encrypted";
     if (agent_status.mode == election::Mode::Off)
         return text;
     if (agent_status.leader) {

@@ -140,6 +140,14 @@ TEST_CASE("status_text: reports the member count, leader and quorum") {
     CHECK(status_text(agent_status) == "4 members alive; no leader; 1 voters reachable, 2 needed");
 }
 
+TEST_CASE("status_text: says if gossip is not encrypted, with or without an election") {
+    AgentStatus agent_status{.alive = 1, .known = 1, .leader = "n1", .term = {}};
+    agent_status.unencrypted = true;
+    CHECK(status_text(agent_status) == "1 member alive; not encrypted");
+    agent_status.mode = election::Mode::View;
+    CHECK(status_text(agent_status) == "1 member alive; not encrypted; leader n1, not fenced");
+}
+
 TEST_CASE("status_text: a member name cannot inject a line") {
     AgentStatus agent_status = three_alive();
     agent_status.mode = election::Mode::View;
