@@ -81,7 +81,7 @@ Environment process_environment() {
             .find_user = uid_of,
             .find_group = gid_of,
             .list_skipped = skipped_files_in,
-            .find_misnamed = misnamed_config_beside};
+            .list_unread = unread_files_beside};
 }
 
 }  // namespace muster

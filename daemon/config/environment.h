@@ -39,8 +39,8 @@ struct Environment {
     std::function<std::optional<std::uint32_t>(const std::string&)> find_group = {};
     // Returns the names that list_directory omits and that deserve a warning. May be null.
     std::function<std::vector<std::string>(const std::string&)> list_skipped = {};
-    // See misnamed_config_beside(). May be null.
-    std::function<std::string(const std::string&)> find_misnamed = {};
+    // See unread_files_beside(). May be null.
+    std::function<std::vector<std::string>(const std::string&)> list_unread = {};
 
     bool has_file(const std::string& path) const { return !path.empty() && exists && exists(path); }
 };

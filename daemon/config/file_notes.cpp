@@ -60,11 +60,14 @@ std::vector<std::string> skipped_file_warnings(const std::string& config_file,
         warnings.push_back("skipped " + format::join_first(names, max_named_files, path_of) +
                            ": the name of a configuration file must end in .toml");
     }
-    const std::string misnamed =
-        environment.find_misnamed ? environment.find_misnamed(config_file) : "";
-    if (!misnamed.empty()) {
-        warnings.push_back(format::printable("skipped " + misnamed + ": move its settings to " +
-                                             config_file + ", or move it into " + directory));
+    const std::vector<std::string> unread =
+        environment.list_unread ? environment.list_unread(config_file) : std::vector<std::string>();
+    if (!unread.empty()) {
+        warnings.push_back(
+            "skipped " + format::join_first(unread, max_named_files, format::printable) +
+            format::printable(": only " + config_file + " and the files in " + directory +
+                              " are read, so move " + (unread.size() == 1 ? "it" : "them") +
+                              " into that directory"));
     }
     return warnings;
 }

@@ -141,24 +141,29 @@ std::vector<std::string> skipped_files_in(const std::string& directory) {
     return names;
 }
 
-std::string misnamed_config_beside(const std::string& config_file) {
-    std::filesystem::path misnamed(config_file);
-    if (misnamed.filename() != "musterd.toml")
-        return "";
-    misnamed.replace_filename("muster.toml");
-    std::error_code error;
-    const auto is_same = [&](const std::string& path) {
-        return std::filesystem::equivalent(misnamed, path, error);
+std::vector<std::string> unread_files_beside(const std::string& config_file) {
+    const std::filesystem::path path(config_file);
+    if (path.filename() != "musterd.toml")
+        return {};
+    const auto paths_in = [](const std::filesystem::path& directory) {
+        std::vector<std::string> paths;
+        if (const auto names = toml_files_in(directory.empty() ? "." : directory.string()))
+            for (const std::string& name : *names)
+                paths.push_back(directory / name);
+        return paths;
     };
-    if (!std::filesystem::is_regular_file(misnamed, error) || is_same(config_file))
-        return "";
-    const std::string directory = conf_d_directory(config_file) + "/";
-    if (const Result<std::vector<std::string>> names = toml_files_in(directory)) {
-        for (const std::string& name : *names)
-            if (is_same(directory + name))
-                return "";
-    }
-    return misnamed;
+    std::vector<std::string> loaded = paths_in(conf_d_directory(config_file));
+    loaded.push_back(config_file);
+    std::vector<std::string> unread = paths_in(path.parent_path());
+    std::erase_if(unread, [&](const std::string& file) {
+        std::error_code error;
+        const auto is_same = [&](const std::string& other) {
+            return std::filesystem::equivalent(file, other, error);
+        };
+        return !std::filesystem::is_regular_file(file, error) ||
+               std::any_of(loaded.begin(), loaded.end(), is_same);
+    });
+    return unread;
 }
 
 }  // namespace muster

@@ -37,8 +37,9 @@ Result<std::vector<std::string>> toml_files_in(const std::string& directory);
 // to toml_files_in().
 std::vector<std::string> skipped_files_in(const std::string& directory);
 
-// Returns the path of a muster.toml beside a musterd.toml, or else an empty string. The man page
-// has that name, so operators create it by mistake. A link to a file that is loaded does not count.
-std::string misnamed_config_beside(const std::string& config_file);
+// Returns the sorted paths of the other ".toml" files beside a musterd.toml. A file that is loaded
+// through a link does not count. Beside a file of another name, they may be those of other agents,
+// so the list is empty.
+std::vector<std::string> unread_files_beside(const std::string& config_file);
 
 }  // namespace muster

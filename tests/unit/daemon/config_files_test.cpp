@@ -49,23 +49,27 @@ TEST_CASE("json_files_in: lists the files that Serf reads from a directory") {
     fs::remove_all(folder);
 }
 
-TEST_CASE("misnamed_config_beside: names a muster.toml unless a link loads it") {
+TEST_CASE("unread_files_beside: names the other TOML files unless a link loads them") {
     const fs::path folder =
         fs::temp_directory_path() / ("muster-misnamed-" + std::to_string(::getpid()));
     const fs::path config = folder / "musterd.toml";
     const fs::path misnamed = folder / "muster.toml";
     fs::create_directories(folder / "conf.d");
     std::ofstream(config) << "";
-    CHECK(misnamed_config_beside(config).empty());
+    CHECK(unread_files_beside(config).empty());
     std::ofstream(misnamed) << "";
-    CHECK(misnamed_config_beside(config) == misnamed);
-    CHECK(misnamed_config_beside(misnamed).empty());
-    CHECK(misnamed_config_beside(folder / "other.toml").empty());
+    CHECK(unread_files_beside(config) == std::vector<std::string>{misnamed});
+    CHECK(unread_files_beside(misnamed).empty());
+    CHECK(unread_files_beside(folder / "other.toml").empty());
     for (const fs::path& link : {folder / "conf.d/a.toml", config}) {
         fs::remove(link);
         fs::create_symlink(misnamed, link);
-        CHECK(misnamed_config_beside(config).empty());
+        CHECK(unread_files_beside(config).empty());
         fs::remove(link);
     }
+    for (const char* const name : {"musterd.toml", "hooks.toml", ".hidden.toml", "a.toml.dpkg-old"})
+        std::ofstream(folder / name) << "";
+    fs::create_directory(folder / "folder.toml");
+    CHECK(unread_files_beside(config) == std::vector<std::string>{folder / "hooks.toml", misnamed});
     fs::remove_all(folder);
 }
