@@ -103,7 +103,7 @@ struct HooksShow final : Command {
         if (!hook.empty()) {
             std::erase_if(reply->hooks, [&](const auto& each) { return each.name != hook; });
             if (reply->hooks.empty())
-                return context.fail("there is no hook '" + hook + "' (see `muster hooks list`)");
+                return context.fail(api::unknown_hook_error(hook));
         }
         if (context.json())
             return context.print(hooks_json(reply->hooks));

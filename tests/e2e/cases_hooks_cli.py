@@ -79,7 +79,8 @@ def a_test_of_a_hook_says_how_it_went(run):
     check_equal(dead(agent), [], "a test that failed is not kept")
     unknown = agent.cli("hooks", "test", "pager")
     check_equal((unknown.returncode, unknown.stderr),
-                (1, "muster: there is no hook 'pager' (see `muster hooks list`)\n"), "an unknown hook")
+                (1, "muster: there is no hook 'pager' (see `muster hooks list`); "
+                    "if you have just added it, run `muster reload`\n"), "an unknown hook")
 
 
 @case(budget=60)

@@ -59,7 +59,7 @@ bool require_hook(const HookBackend& backend, const Bytes& name, const UntypedCa
     for (const hooks::Spec& spec : backend.hook_specs())
         if (spec.name == name)
             return true;
-    call.fail("there is no hook '" + format::printable(name) + "' (see `muster hooks list`)");
+    call.fail(unknown_hook_error(name));
     return false;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/frontends/api/protocol/command.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::api {
 
@@ -117,6 +118,10 @@ struct DeadLettersReply {
 };
 
 inline constexpr char missing_hook[] = "field Hook is missing (see `muster hooks list`)";
+inline std::string unknown_hook_error(BytesView name) {
+    return "there is no hook '" + format::printable(name) +
+           "' (see `muster hooks list`); if you have just added it, run `muster reload`";
+}
 inline constexpr std::size_t max_seqs_per_request = 1000;
 
 // Selects dead letters of one hook, by their changes' numbers or all of them.
