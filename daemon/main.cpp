@@ -116,6 +116,8 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);
     const Settings& settings = loaded.settings;
+    const bool enables_extra_instances =
+        settings.agent.node.extra_instances && !running.settings.agent.node.extra_instances;
     return ReloadedConfig{settings.agent.hooks,
                           settings.agent.node.tags,
                           settings.log.level,
@@ -124,7 +126,8 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
                           settings.agent.services,
                           settings.agent.node.rings,
                           loaded.reload_warnings,
-                          file_comparison(loaded)};
+                          file_comparison(loaded),
+                          enables_extra_instances};
 }
 
 void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {

@@ -81,6 +81,12 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
     describe_tag_changes(configured_tags_, config.tags, reloaded.changed);
     const Result<std::vector<std::string>> changed =
         monitor_.configure(config.services, config.tags);
+    if (!changed && config.enables_extra_instances) {
+        return Error{
+            "nothing was applied: the configured tags and services do not fit while "
+            "`extra_instances` is off, and that setting needs a restart to take effect: restart "
+            "musterd instead of reloading it"};
+    }
     if (!changed) {
         return Error{
             "nothing was applied: the configured tags and services do not fit together with those "

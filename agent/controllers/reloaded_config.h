@@ -34,6 +34,7 @@ struct ReloadedConfig {
     std::vector<ring::RingSettings> rings = {};
     std::vector<std::string> warnings = {};  // for the client that asked for the reload
     CompareConfigFiles compare_files = {};
+    bool enables_extra_instances = false;  // the running agent has them off
 };
 
 }  // namespace muster
