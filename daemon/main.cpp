@@ -15,6 +15,7 @@
 #include "agent/platform/os/directories.h"
 #include "agent/platform/os/inherited.h"
 #include "agent/platform/os/journal_stream.h"
+#include "agent/storage/store/data_dir.h"
 #include "agent/storage/store/keyring_file.h"
 #include "daemon/config/addresses.h"
 #include "daemon/config/files.h"
@@ -158,6 +159,8 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
         result = make_directories(settings);
     if (result)
         result = prepare_keys(settings, log);
+    if (!settings.agent.data_dir.empty())
+        store::keep_temporary_files_in(settings.agent.data_dir);
     AgentConfig config = take_agent_config(settings);
     SystemdService service(settings.service, process_environment().variable, log);
     config.entries = loaded.entries;

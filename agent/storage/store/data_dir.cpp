@@ -1,12 +1,14 @@
 #include "agent/storage/store/data_dir.h"
 
 #include <fcntl.h>
+#include <sqlite3.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <system_error>
 #include <utility>
 
@@ -79,6 +81,11 @@ Result<DataDir> DataDir::lock(const std::string& path, const char* if_in_use) {
     if (ftruncate(fd, 0) == 0)
         (void)!pwrite(fd, pid.data(), pid.size(), 0);
     return directory;
+}
+
+void keep_temporary_files_in(const std::string& directory) {
+    // SQLITE_TMPDIR would do the same, but hooks would inherit it.
+    sqlite3_temp_directory = ::strdup(directory.c_str());  // a stalled thread may use it until the exit
 }
 
 }  // namespace muster::store

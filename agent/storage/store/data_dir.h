@@ -35,4 +35,9 @@ private:
     int fd_;
 };
 
+// Makes SQLite keep the temporary files of large sorts in `directory`, because the host may have no
+// other writable one. SQLite unlinks each file as soon as it is open.
+// REQUIRES: no database of this process is open.
+void keep_temporary_files_in(const std::string& directory);
+
 }  // namespace muster::store
