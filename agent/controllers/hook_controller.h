@@ -67,7 +67,8 @@ public:
                 mode == election::Mode::Off,
                 mode == election::Mode::Quorum,
                 status.leader.value_or(""),
-                watches_.failing(loop_.now())};
+                watches_.failing(loop_.now()),
+                dispatcher_.load_error()};
     }
 
 private:

@@ -35,6 +35,14 @@ api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
     return {"hook " + hook.name + " has dead letters", evidence, remedy};
 }
 
+void check_queues_loaded(const HookFacts& facts, Report& out) {
+    if (facts.load_error.empty() || facts.hooks.empty())
+        return;
+    out.add({"no hook runs, because the queued events cannot be loaded", facts.load_error,
+             "check the disk, the free space and the permissions of the data directory; the agent "
+             "retries after the next change in the history, and at its next start"});
+}
+
 void check_hooks(const HookFacts& facts, Report& out) {
     for (const hooks::HookStatus& hook : facts.hooks) {
         if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
@@ -192,6 +200,7 @@ void diagnose_configuration(const HookFacts& facts, Report& out) {
 }
 
 void diagnose(const HookFacts& facts, Report& out) {
+    check_queues_loaded(facts, out);
     diagnose_configuration(facts, out);
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);

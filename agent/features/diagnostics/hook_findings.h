@@ -15,6 +15,7 @@ struct HookFacts {
     bool has_voters = false;
     Bytes leader = {};  // empty if none is known
     std::vector<FailingWatch> watches = {};
+    std::string load_error = {};  // see Dispatcher::load_error()
 };
 
 void diagnose(const HookFacts& facts, Report& out);

@@ -129,7 +129,10 @@ Result<void> Dispatcher::configure(const std::vector<Spec>& specs) {
         Loading::Needed) {  // a hook that is new or changed must learn the present state
         read_call_history([this](const Result<history::CallHistory>& calls) {
             if (calls)
-                apply(scheduler_.restore(timestamp(), conditions(), *calls, {}));
+                return apply(scheduler_.restore(timestamp(), conditions(), *calls, {}));
+            deps_.log(Notice::Level::Warning,
+                      "cannot load the earlier calls of the leader's hooks: " + calls.error().text +
+                          "; run `muster reload` to try again");
         });
     }
     return {};
@@ -168,12 +171,19 @@ void Dispatcher::load() {
     const auto calls = std::make_shared<Result<history::CallHistory>>(Error{});
     read_call_history([calls](const Result<history::CallHistory>& found) { *calls = found; });
     journal_.waiting([this, calls](const Result<std::vector<history::Delivery>>& waiting) {
-        if (!waiting || !*calls) {
-            loading_ = Loading::Needed;  // retry after the next write
-            return;
-        }
+        if (!waiting || !*calls)
+            return on_load_failed(waiting ? calls->error() : waiting.error());
         on_loaded(**calls, *waiting);
     });
+}
+
+void Dispatcher::on_load_failed(const Error& error) {
+    loading_ = Loading::Needed;  // retry after the next write
+    if (std::exchange(load_error_, error.text) != error.text && !specs_.empty()) {
+        deps_.log(Notice::Level::Warning,
+                  "no hook runs, because the queued events cannot be loaded: " + error.text +
+                      "; retrying after the next change");
+    }
 }
 
 void Dispatcher::read_call_history(const journal::Journal::Callback<history::CallHistory>& done) {
@@ -186,6 +196,8 @@ void Dispatcher::read_call_history(const journal::Journal::Callback<history::Cal
 void Dispatcher::on_loaded(const history::CallHistory& calls,
                            const std::vector<history::Delivery>& waiting) {
     loading_ = Loading::Done;
+    if (!std::exchange(load_error_, {}).empty() && !specs_.empty())
+        deps_.log(Notice::Level::Info, "the hooks' queued events have been loaded");
     Scheduler::Actions out = scheduler_.restore(timestamp(), conditions(), calls, waiting);
     std::set<std::pair<std::string, std::uint64_t>> known;
     for (const history::Delivery& delivery : waiting)

@@ -89,6 +89,9 @@ public:
     // ---- operator commands ----
     std::vector<HookStatus> status() const;
     const std::vector<Spec>& specs() const { return specs_; }
+    // Returns why the pending deliveries cannot be loaded, or an empty string. No hook runs for an
+    // event until they are.
+    const std::string& load_error() const { return load_error_; }
     // Runs a hook once with a synthetic event, ignoring its filters and limits.
     void test(const std::string& name, const std::function<void(const Result<HookTest>&)>& done);
     // replay() queues a dead letter again. drop() discards a dead letter or a pending delivery.
@@ -109,6 +112,7 @@ private:
     void decline_if_unanswered(const OpenQuery& open) const;
     void load();
     void read_call_history(const journal::Journal::Callback<history::CallHistory>& done);
+    void on_load_failed(const Error& error);
     void on_loaded(const history::CallHistory& calls,
                    const std::vector<history::Delivery>& waiting);
     void on_journal_write(const history::AppendResult& written);
@@ -144,6 +148,7 @@ private:
     std::vector<Spec> specs_;
     std::map<std::string, Hook> hooks_;
     enum class Loading : std::uint8_t { Needed, InProgress, Done } loading_ = Loading::Needed;
+    std::string load_error_;
     std::vector<history::Delivery> written_while_loading_;
     std::multimap<TimePoint, std::weak_ptr<OpenQuery>> progress_reports_;  // by when they are due
     std::string journal_id_;
