@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "agent/features/hooks/name.h"
 #include "agent/features/hooks/filter.h"
+#include "agent/features/hooks/name.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
 #include "daemon/config/event_handler.h"

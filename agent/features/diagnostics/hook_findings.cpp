@@ -185,9 +185,9 @@ void check_watches(const HookFacts& facts, Report& out) {
                          ", and later events wait; last error: " + why,
                      advice + "; repair the command, and the watch retries the event"});
         } else {
-            out.notes.push_back(subject +
-                                (watch.blocked_for ? " is failing (" : " skipped its last event (") +
-                                why + "): " + advice);
+            out.notes.push_back(
+                subject + (watch.blocked_for ? " is failing (" : " skipped its last event (") +
+                why + "): " + advice);
         }
     }
 }

@@ -85,7 +85,8 @@ Result<DataDir> DataDir::lock(const std::string& path, const char* if_in_use) {
 
 void keep_temporary_files_in(const std::string& directory) {
     // SQLITE_TMPDIR would do the same, but hooks would inherit it.
-    sqlite3_temp_directory = ::strdup(directory.c_str());  // a stalled thread may use it until the exit
+    sqlite3_temp_directory =
+        ::strdup(directory.c_str());  // a stalled thread may use it until the exit
 }
 
 }  // namespace muster::store

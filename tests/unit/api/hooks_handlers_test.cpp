@@ -288,7 +288,8 @@ TEST_CASE("hook handlers: an unknown hook is an error that names it, and has no 
                                       R"({"Command":"hooks-drop","Hook":"p\u0007","Seqs":[1]})",
                                       R"({"Command":"hooks-test","Hook":"p\u0007"})"}));
     CHECK(answer(agent, asked) ==
-          "{\"Seq\":0,\"Error\":\"there is no hook 'p\\\\x07' (see `muster hooks list`); if you have just added it, run `muster reload`\"}\n");
+          "{\"Seq\":0,\"Error\":\"there is no hook 'p\\\\x07' (see `muster hooks list`); if you "
+          "have just added it, run `muster reload`\"}\n");
     CHECK(agent.fake_hooks.calls.empty());
 }
 

@@ -92,7 +92,9 @@ TEST_CASE("hooks: an unknown hook is an error that names it") {
         const Outcome outcome = muster_at(agent, arguments);
         CHECK(outcome.status == ExitStatus::Error);
         CHECK(outcome.output.empty());
-        CHECK(outcome.errors == "muster: there is no hook 'pager' (see `muster hooks list`); if you have just added it, run `muster reload`\n");
+        CHECK(outcome.errors ==
+              "muster: there is no hook 'pager' (see `muster hooks list`); if you have just added "
+              "it, run `muster reload`\n");
     }
 }
 

@@ -43,8 +43,12 @@ struct WatchReport {
     bool first_event = false;  // an earlier process of this watch may have failed on the same event
 
     Fields fields() {
-        return {{"Name", name},       {"State", state},           {"Why", why},
-                {"Timeout", timeout}, {"FailingFor", failing_for}, {"FirstEvent", first_event}};
+        return {{"Name", name},
+                {"State", state},
+                {"Why", why},
+                {"Timeout", timeout},
+                {"FailingFor", failing_for},
+                {"FirstEvent", first_event}};
     }
 };
 
