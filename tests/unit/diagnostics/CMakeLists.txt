@@ -6,4 +6,5 @@ muster_test(diagnostics_tests
     loop_lag_test.cpp
     notes_test.cpp
     partition_detector_test.cpp
+    watch_reports_test.cpp
     LIBS muster_diagnostics)

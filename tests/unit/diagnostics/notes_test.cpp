@@ -50,6 +50,16 @@ TEST_CASE("doctor: a failing hook is a note until it falls behind, and both give
     }
 }
 
+TEST_CASE("doctor: queues that cannot be loaded are a problem if there are hooks") {
+    diagnostics::HookFacts facts{.hooks = {}, .load_error = "disk I/O error"};
+    diagnostics::Report out;
+    diagnostics::diagnose(facts, out);
+    CHECK(out.findings.empty());
+    facts.hooks.emplace_back();
+    diagnostics::diagnose(facts, out);
+    CHECK(out.findings.at(0).evidence == "disk I/O error");
+}
+
 TEST_CASE("doctor: a hook's output leaves its host only if it is shared, and never over HTTP") {
     const auto [audience, is_shared, shows_output] = GENERATE(table<api::Audience, bool, bool>({
         {api::Audience::Local, false, true},

@@ -61,9 +61,15 @@ Change fired(const std::string& name) {
 
 // An agent's journal and hooks, on this thread.
 struct HookWorld : World {
-    explicit HookWorld(const std::string& its_directory, const std::vector<Spec>& specs)
+    explicit HookWorld(const std::string& its_directory, const std::vector<Spec>& specs,
+                       bool fails_to_load = false)
         : World(its_directory) {
         open();
+        for (bool has_room = fails_to_load; has_room;) {  // use up the journal's pending reads
+            const auto refused = std::make_shared<bool>(false);
+            journaling->waiting([refused](const auto& rows) { *refused = !rows; });
+            has_room = !*refused;
+        }
         dispatcher.emplace(clock, *journaling,
                            hooks::Dispatcher::Dependencies{
                                .caller =
@@ -153,6 +159,19 @@ TEST_CASE("Dispatcher: delivers an event only to the matching hook") {
     CHECK(world.status().waiting == 0);
     CHECK(world.status(1).done == 0);
     CHECK(world.notes.empty());
+}
+
+TEST_CASE("Dispatcher: reports that it cannot load its queues, and recovers without a loss") {
+    const TempDir directory;
+    HookWorld world(directory.path, {shell_hook("h", "member-failed", "true")},
+                    /*fails_to_load=*/true);
+    REQUIRE_FALSE(world.notes.empty());
+    CHECK_THAT(world.notes[0], Catch::Contains("no hook runs"));
+    world.publish(joined("n1"));
+    world.publish(failed("n1"));
+    world.until([&] { return world.status().done == 1; });
+    CHECK(world.dispatcher->load_error().empty());
+    CHECK_THAT(world.notes.back(), Catch::Contains("have been loaded"));
 }
 
 TEST_CASE("Dispatcher: a failing delivery is retried, dead-lettered and replayed") {
