@@ -84,8 +84,8 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
     if (!changed && config.enables_extra_instances) {
         return Error{
             "nothing was applied: the configured tags and services do not fit while "
-            "`extra_instances` is off, and that setting needs a restart to take effect: restart "
-            "musterd instead of reloading it"};
+            "`extra_instances` is off, and that setting needs a restart to take effect: stop "
+            "musterd and start it again, which also makes room in the tags"};
     }
     if (!changed) {
         return Error{
