@@ -19,14 +19,6 @@ using history::Kind;
 using hooks::Json;
 using hooks::Spec;
 
-bool is_letter(char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-bool is_digit(char c) {
-    return c >= '0' && c <= '9';
-}
-
 bool matches_any(const hooks::EventSet& on, bool (*predicate)(Kind)) {
     for (auto kind = static_cast<unsigned>(Kind::Start);
          kind <= static_cast<unsigned>(history::last_kind); ++kind) {
