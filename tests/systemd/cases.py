@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import credentials
+import failing_hook
 import one_host
 import recipes
 import runtimes
@@ -660,7 +661,7 @@ def enrolled(w):
         each.run("muster", "wait", "--members", "3", "--timeout", "30s")
 
 
-CASES += credentials.CASES + scripts.CASES
+CASES += credentials.CASES + scripts.CASES + failing_hook.CASES
 case("the README's tour works after the install guide, also where the agent already runs")(tour.follow)
 case("a unit that is ordered after the agent reads the cluster's view despite a late link")(tour.start_behind_late_link)
 
