@@ -14,6 +14,7 @@ from harness.waiting import check, check_equal, wait_until
 from harness.world import World
 
 KEY = f'encrypt_key = "{base64.b64encode(bytes(range(32))).decode()}"\n'
+KV_CHANGED = 29  # the stored number of history::Kind::KvChanged
 
 
 def first_status(manager):
@@ -26,8 +27,8 @@ def doctor_and_the_status_line_say_when_other_hosts_can_use_plain_gossip(run):
     host, cluster = run.closing(World(1)).hosts[0], run.cluster()
     for config, bind, is_open in (("", None, True), ("", "0.0.0.0", True), ("", "127.0.0.1", False),
                                   ("allow_unencrypted = true\n", None, False), (KEY, None, False),
-                                  (KEY + "verify_incoming = false\n", None, True),
-                                  (KEY + "verify_outgoing = false\n", None, True)):
+                                  (KEY + "[swim]\nverify_incoming = false\n", None, True),
+                                  (KEY + "[swim]\nverify_outgoing = false\n", None, True)):
         agent = cluster.add("muster", host=host, bind=bind, config=config, rpc=False)
         status = first_status(start_under_manager(run, agent))
         check_equal("not encrypted" in status, is_open, f"the status with {config!r} on {bind}: {status}")
@@ -74,7 +75,7 @@ def a_reload_that_depends_on_extra_instances_asks_for_a_restart_and_applies_noth
 def repeat_last_setting(agent, count):
     """Lengthens the history of a stopped agent with copies of its last change of a setting."""
     with contextlib.closing(sqlite3.connect(data_of(agent) / "journal.db")) as db, db:
-        _, *columns = db.execute("SELECT * FROM changes WHERE subject = CAST('release' AS BLOB)").fetchone()
+        _, *columns = db.execute("SELECT * FROM changes WHERE kind = ?", (KV_CHANGED,)).fetchone()
         (first,) = db.execute("SELECT next FROM journal").fetchone()
         db.executemany(f"INSERT INTO changes VALUES (?{', ?' * len(columns)})",
                        ((seq, *columns) for seq in range(first, first + count)))
@@ -93,7 +94,7 @@ def hooks_run_after_a_restart_with_a_long_history_and_no_temporary_folder(run):
         done
         cd /tmp; exec env -u TMPDIR -u SQLITE_TMPDIR "$@" """, run.directory]
     succeeds(agent.start(), "kv", "put", "release", "v1")
-    wait_until(lambda: "release" in succeeds(agent, "history").stdout, 20, "the setting in the history")
+    wait_until(lambda: "kv-changed" in succeeds(agent, "history", "--json").stdout, 20, "the setting's change")
     agent.terminate(signal.SIGUSR1)
     repeat_last_setting(agent, 30_000)
     succeeds(agent.start(), "event", "deploy")
