@@ -29,11 +29,12 @@ public:
         sim_.restart(id);
         sim_.run_for(2s);
     }
-    // Gives the host an identity for its next start.
-    void invite(HostId host) {
+    // Gives the host an identity for its next start. By default, this host is the inviter.
+    void invite(HostId host, std::optional<HostId> inviter = std::nullopt) {
+        const HostId seed = inviter.value_or(id);
         publish(hosts::with_host(*contents_, sim_.name(host), list_key()));
-        sim_.config(host).identity = {sim_.name(host), host_key(host), {sim_.endpoint(id)}};
-        sim_.set_seeds(host, {id});
+        sim_.config(host).identity = {sim_.name(host), host_key(host), {sim_.endpoint(seed)}};
+        sim_.set_seeds(host, {seed});
     }
     HostId enrol(HostId host) {
         invite(host);
@@ -229,6 +230,52 @@ TEST_CASE("Former events: a host that is enrolled again in its own cluster catch
     sim.run_for(repair);
     CHECK(deployed(sim, first.id) == Payloads{"seen", "missed", "also missed", "new"});
     CHECK_THAT(deployed(sim, host), Catch::Matchers::UnorderedEquals(deployed(sim, first.id)));
+}
+
+TEST_CASE(
+    "Former events: a host catches up in its own cluster although it never knew its inviter") {
+    const bool is_evicted = GENERATE(false, true);
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId host = first.enrol(sim.add());
+    deploy(sim, first.id, "seen");
+    sim.kill(host);
+    deploy(sim, first.id, "missed");
+    if (is_evicted)
+        first.evict(host);
+    else
+        first.init('b');
+    const HostId inviter = first.enrol(sim.add());
+    sim.run_for(1min);
+    first.invite(host, inviter);
+    first.start(host);
+    sim.run_for(repair);
+    CHECK(deployed(sim, host) == Payloads{"seen", "missed"});
+    CHECK(deployed(sim, first.id) == Payloads{"seen", "missed"});
+}
+
+TEST_CASE("Former events: an event under the new identity outlasts a restart without a network") {
+    const bool is_same_cluster = GENERATE(false, true);
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    Founder first(sim, 'a');
+    Founder other(sim, 'p');
+    const HostId host = (is_same_cluster ? first : other).enrol(sim.add());
+    sim.run_for(5s);
+    sim.kill(host);
+    first.init('b');
+    first.invite(host);
+    sim.partition({first.id, other.id}, {host});
+    sim.restart(host);
+    sim.run_for(15s);
+    deploy(sim, host, "offline");
+    sim.restart(host);
+    sim.run_for(15s);
+    sim.heal();
+    sim.run_for(2min);
+    first.start(host);
+    sim.run_for(repair);
+    CHECK(deployed(sim, host) == Payloads{"offline"});
+    CHECK(deployed(sim, first.id) == (is_same_cluster ? Payloads{"offline"} : Payloads{}));
 }
 
 TEST_CASE("Former events: a restart with the same identity offers the events that peers missed") {

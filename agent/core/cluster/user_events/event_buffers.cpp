@@ -51,7 +51,7 @@ bool EventBuffers::record_event(LamportTime ltime, BytesView name, BytesView pay
         return false;
     ++accepted_events_;
     if (withheld_) {
-        if (withheld_->size() == max_withheld_events)
+        if (withheld_->size() >= max_withheld_events)
             withheld_->erase(withheld_->begin());
         withheld_->push_back(digest);
     }
@@ -125,6 +125,8 @@ void EventBuffers::restore(const Clocks& clocks, const std::optional<SavedEvents
         if (!was_former) {
             seen_.add(digest);
             recent.push_back(&event);
+            if (withheld_ && !are_all_former_)
+                withheld_->push_back(digest);
         }
     }
     for (const IncomingEvent* event : recent)

@@ -14,6 +14,7 @@ namespace {
 
 struct SavedIdentity {
     Bytes fingerprint;
+    Bytes key_fingerprint;
     bool is_new = false;  // the node still withheld its events
     std::vector<cluster::EventDigest> former_events;
 };
@@ -23,8 +24,12 @@ std::optional<SavedIdentity> decode_saved_identity(BytesView bytes) {
     swim::MsgpackReader in(bytes, scratch);
     SavedIdentity saved;
     BytesView fingerprint;
+    BytesView key_fingerprint;
     std::size_t count = 0;
     in.read_string(fingerprint);
+    saved.fingerprint = fingerprint;
+    in.read_string(key_fingerprint);
+    saved.key_fingerprint = key_fingerprint;
     in.read_bool(saved.is_new);
     in.read_array(count);
     for (; count >= 2 && !in.failed(); count -= 2) {
@@ -32,19 +37,19 @@ std::optional<SavedIdentity> decode_saved_identity(BytesView bytes) {
         in.read_uint(digest.ltime, cluster::max_lamport_time);
         in.read_uint(digest.hash, UINT64_MAX);
     }
-    saved.fingerprint = fingerprint;
     return in.failed() ? std::nullopt : std::optional(std::move(saved));
 }
 
-Bytes identity_fingerprint(const std::optional<hosts::Identity>& identity) {
-    return identity ? swim::hmac_sha256(identity->host_key.bytes(), {"muster former events"})
-                    : Bytes();
+Bytes former_events_fingerprint(const swim::Key& key) {
+    return swim::hmac_sha256(key.bytes(), {"muster former events"});
 }
 
 }  // namespace
 
 FormerEvents::FormerEvents(const Core& core, const NodeConfig& config, bool has_list)
-    : core_(core), fingerprint_(identity_fingerprint(config.identity)) {
+    : core_(core),
+      fingerprint_(config.identity ? former_events_fingerprint(config.identity->host_key)
+                                   : Bytes()) {
     const Snapshot& snapshot = config.snapshot;
     // An identity without seeds is from `muster init`, which never moves a host to another cluster.
     const bool is_invited = config.identity && !config.identity->seeds.empty();
@@ -60,10 +65,11 @@ FormerEvents::FormerEvents(const Core& core, const NodeConfig& config, bool has_
     }
     // Older versions saved no fingerprint, but only their own identity opens their host list.
     const std::optional<SavedIdentity> saved = decode_saved_identity(snapshot.former_events);
-    const bool is_new =
-        is_invited && (saved ? saved->is_new || saved->fingerprint != fingerprint_ : !has_list);
-    core_.cluster.set_former_events(saved.value_or(SavedIdentity()).former_events, is_new);
-    if (!is_new)
+    const bool is_new = is_invited && (saved ? saved->fingerprint != fingerprint_ : !has_list);
+    const SavedIdentity last = saved.value_or(SavedIdentity());
+    key_fingerprint_ = last.key_fingerprint;
+    core_.cluster.set_former_events(last.former_events, is_new);
+    if (!is_new && !(is_invited && last.is_new))
         return;
     core_.cluster.withhold_events();
     was_withholding_ = true;
@@ -80,15 +86,28 @@ void FormerEvents::poll(const hosts::Contents& list) {
         core_.cluster.withholds_events()) {
         core_.snapshot.mark_self_dirty();
     }
+    if (!was_withholding_ && key_ != list.key) {
+        key_ = list.key;
+        const Bytes fingerprint = former_events_fingerprint(list.key);
+        if (std::exchange(key_fingerprint_, fingerprint) != fingerprint)
+            core_.snapshot.mark_self_dirty();
+    }
 }
 
-// Only the inviter counts, because any other former member may have moved to this cluster first.
+// The cluster is the same if it has this host's last gossip key, or has just replaced it. After
+// more changes of the key, only the inviter tells, because any other former member may have moved
+// to this cluster first.
 cluster::EventStart FormerEvents::choose_start(const hosts::Contents& list,
                                                const Endpoint& inviter) const {
     const auto is_inviter = [&](const auto& member) {
         return member.second == inviter && list.is_listed(member.first);
     };
-    if (std::none_of(former_members_.begin(), former_members_.end(), is_inviter))
+    const auto was_ours = [this](const swim::Key& key) {
+        return former_events_fingerprint(key) == key_fingerprint_;
+    };
+    const bool has_our_key =
+        was_ours(list.key) || (list.previous_key && was_ours(*list.previous_key));
+    if (!has_our_key && std::none_of(former_members_.begin(), former_members_.end(), is_inviter))
         return cluster::EventStart::Skip;
     return list.evictions(core_.name) > 0 ? cluster::EventStart::CatchUp
                                           : cluster::EventStart::Continue;
@@ -97,6 +116,7 @@ cluster::EventStart FormerEvents::choose_start(const hosts::Contents& list,
 Bytes FormerEvents::save() const {
     Bytes out;
     swim::write_string(fingerprint_, out);
+    swim::write_string(key_fingerprint_, out);
     swim::write_bool(core_.cluster.withholds_events(), out);
     swim::write_array(2 * core_.cluster.former_events().size(), out);
     for (const cluster::EventDigest& digest : core_.cluster.former_events()) {

@@ -28,7 +28,9 @@ private:
     cluster::EventStart choose_start(const hosts::Contents& list, const Endpoint& inviter) const;
 
     const Core core_;
-    const Bytes fingerprint_;          // of the identity; empty without one
+    const Bytes fingerprint_;  // of the identity; empty without one
+    Bytes key_fingerprint_;    // of the last gossip key of the cluster that the events belong to
+    std::optional<swim::Key> key_;     // that key, once this run has seen it
     std::optional<Endpoint> inviter_;  // set while a new identity waits for its host list
     hosts::LastAddresses former_members_;
     bool was_withholding_ = false;
