@@ -183,7 +183,7 @@ void check_watches(const HookFacts& facts, Report& out) {
                      "its command has failed on one event for " +
                          rounded(std::chrono::floor<std::chrono::seconds>(*watch.blocked_for)) +
                          ", and later events wait; last error: " + why,
-                     advice + "; repair the command, and the watch retries the event"});
+                     advice + "; repair the command, and restart the watch to retry at once"});
         } else {
             out.notes.push_back(
                 subject + (watch.blocked_for ? " is failing (" : " skipped its last event (") +
