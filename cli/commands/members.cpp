@@ -74,7 +74,8 @@ struct ListMembers final : Command {
     void declare(FlagSet& flags) override {
         declare_member_filter(flags, filter, exclude_drained);
         flags.toggle("--detailed", detailed, "add the SINCE, INCARNATION and PROTOCOL columns");
-        flags.toggle("--watch", watch, "print the list again after every event");
+        flags.toggle("--watch", watch,
+                     "print the list again after each member, user or leader event");
         flags
             .option(
                 "--at", "TIME", at,

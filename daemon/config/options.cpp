@@ -1157,8 +1157,9 @@ std::vector<Option> all_options() {
          "Exit if another host claims this member's name and most members side with it."},
         {"cluster", "hold_out", bool_field<&ClusterConfig::hold_out>(),
          "Report a member that keeps failing as failed until it has been healthy for at least "
-         "`hold_time`. A first failure, a single outage of the network and a planned stop do not "
-         "hold a member out."},
+         "`hold_time`. A first failure, a single outage of the network, a planned stop and "
+         "failures "
+         "while no third member is alive do not hold a member out."},
         {"cluster", "hold_time", duration_field<&ClusterConfig::hold_time>(),
          "The shortest hold. A member that stayed up for longer between its failures is held for "
          "that long, up to 50 seconds. A crash loop is held for at most 55 seconds after its last "
