@@ -172,23 +172,21 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
 }
 
 // The same rule for the command of a watch. A skipped event delays no other, so it is only a note.
-void check_watches(const HookFacts& facts, Report& out) {
-    for (const FailingWatch& watch : facts.watches) {
-        const std::string subject = "watch " + watch.name;
-        const std::string why = format::printable(watch.why);
-        const std::string advice = "read the command's output with `journalctl -u musterd-hook@" +
-                                   watch.name + "`, or wherever that watch's output goes";
-        if (watch.blocked_for > normal_delay(watch.timeout)) {
-            out.add({subject + " keeps failing",
-                     "its command has failed on one event for " +
-                         rounded(std::chrono::floor<std::chrono::seconds>(*watch.blocked_for)) +
-                         ", and later events wait; last error: " + why,
-                     advice + "; repair the command, and restart the watch to retry at once"});
-        } else {
-            out.notes.push_back(
-                subject + (watch.blocked_for ? " is failing (" : " skipped its last event (") +
-                why + "): " + advice);
-        }
+void check_watch(const FailingWatch& watch, Report& out) {
+    const std::string subject = "watch " + watch.name;
+    const std::string why = format::printable(watch.why);
+    const std::string advice = "read the command's output with `journalctl -u musterd-hook@" +
+                               watch.name + "`, or wherever that watch's output goes";
+    if (!watch.blocked_for) {
+        out.notes.push_back(subject + " skipped its last event (" + why + "): " + advice);
+    } else if (*watch.blocked_for <= normal_delay(watch.timeout)) {
+        out.notes.push_back(subject + " is failing (" + why + "): " + advice);
+    } else {
+        out.add({subject + " keeps failing",
+                 "its command has failed on one event for " +
+                     rounded(std::chrono::floor<std::chrono::seconds>(*watch.blocked_for)) +
+                     ", and later events wait; last error: " + why,
+                 advice + "; repair the command, and restart the watch to retry at once"});
     }
 }
 
@@ -204,7 +202,8 @@ void diagnose(const HookFacts& facts, Report& out) {
     diagnose_configuration(facts, out);
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);
-    check_watches(facts, out);
+    for (const FailingWatch& watch : facts.watches)
+        check_watch(watch, out);
 }
 
 }  // namespace muster::diagnostics
