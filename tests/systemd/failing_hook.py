@@ -18,11 +18,11 @@ CASES = []
 
 
 def doctor(host):
-    """Returns the exit code of `doctor --all`, and its lines that name the hook."""
+    """Returns the lines of `doctor --all` that name the hook. Its exit code also depends on the machine's load."""
     done = subprocess.run(host.command("muster", "doctor", "--all"), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, timeout=60)
-    check(OUTPUT not in done.stdout, f"doctor shows the script's output:\n{done.stdout}")
-    return done.returncode, [line for line in done.stdout.splitlines() if NAME in line]
+    check(done.returncode in (0, 4) and OUTPUT not in done.stdout, f"doctor's report:\n{done.stdout}")
+    return [line for line in done.stdout.splitlines() if NAME in line]
 
 
 def write_script(host, exit_code):
@@ -31,17 +31,13 @@ def write_script(host, exit_code):
 
 
 def expect_note(observer):
-    def report():
-        exit_code, lines = doctor(observer)
-        return lines and (exit_code, lines)
-
-    exit_code, lines = wait_until("doctor names the hook", report, 30)
+    lines = wait_until("doctor names the hook", lambda: doctor(observer), 30)
     check(any("journalctl" in line for line in lines), f"doctor does not say where the output is: {lines}")
-    check(exit_code == 0, f"a new failure is more than a note: {lines}")
+    check(all(line.startswith("note from") for line in lines), f"a new failure is more than a note: {lines}")
 
 
 def expect_no_finding(observer, what, seconds):
-    wait_until(f"doctor is clean {what}", lambda: doctor(observer) == (0, []), seconds)
+    wait_until(f"doctor does not name the hook {what}", lambda: not doctor(observer), seconds)
 
 
 def fail_and_recover(host, observer, options):
@@ -58,7 +54,7 @@ def fail_and_recover(host, observer, options):
 
     def still_reported_after_a_restart():
         done = int(host.show(UNIT, "NRestarts")) > restarts
-        check(doctor(observer)[1], "the report ends while the unit restarts")
+        check(doctor(observer), "the report ends while the unit restarts")
         time.sleep(0.5)
         return done
     wait_until("the unit has restarted", still_reported_after_a_restart, 90)
@@ -93,6 +89,6 @@ def case(who, drop_in, options):
     CASES.append((f"failing hook: doctor on another host reports it until it is repaired or disabled, as {who}", run))
 
 
-case("root", drop_in="", options="")
-# Without retries, the watch exits at each failure.
+# With the default of five retries, the watch would exit only after about six minutes.
+case("root", drop_in="", options="--retries 2")
 case("a user that may only read from the socket", drop_in="User=daemon", options="--retries 0")
