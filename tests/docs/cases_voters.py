@@ -59,9 +59,9 @@ def check_the_majority_is_kept(hosts, verb, status_of_n2):
     """Without n3, the absent n2 would be needed for a majority."""
     lead(hosts, "n1")
     hosts.perform(f"{verb} n2")
-    hosts.must("n1", f"muster wait --member n2={status_of_n2} --timeout 50s")
+    hosts.must("n3", f"muster wait --member n2={status_of_n2} --timeout 50s")
     status, output = stop_voting(hosts)
-    check(status != 0 and "too few voters respond" in output, f"the block exited with {status}: {output}")
+    check(status != 0 and "n2 is not reachable" in output, f"the block exited with {status}: {output}")
     check_n3_still_votes(hosts)
 
 
