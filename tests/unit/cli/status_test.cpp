@@ -114,6 +114,15 @@ TEST_CASE("info: JSON has the counts as numbers") {
     CHECK_THAT(info_sections(stats), StartsWith("\nagent:\n  name  5\n"));
 }
 
+TEST_CASE("info: JSON keeps a fingerprint or a name of only digits as text") {
+    api::StatsReply stats;
+    stats.sections = {{"hosts", {{"absent", "7"}, {"key", "12345678"}, {"key_changes", "1"}}},
+                      {"kv", {{"root", "1234"}}}};
+    CHECK_THAT(api::to_json(stats),
+               Contains(R"({"absent":"7","key":"12345678","key_changes":1})") &&
+                   Contains(R"({"root":"1234"})"));
+}
+
 TEST_CASE("info --all: message counts and round trips are only in JSON") {
     api::StatsReply stats;
     stats.sections = {{"messages", {{"received_ping", "21"}}},

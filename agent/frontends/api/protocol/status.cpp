@@ -25,15 +25,21 @@ std::optional<std::uint64_t> as_number(std::string_view text) {
     return complete && canonical ? std::optional(number) : std::nullopt;
 }
 
+// Returns true for names and fingerprints, which are text even if they have only digits.
+bool is_text_stat(std::string_view section, std::string_view key) {
+    if (section == "hosts")
+        return key == "key" || key == "absent" || key == "unlisted" || key == "without_key";
+    return section == "agent" || section == "tags" || section == "event_handlers" ||
+           section == "view" || section == "ring_fingerprints" ||
+           (section == "kv" && key == "root");
+}
+
 void write_section(format::JsonEncoder& json, std::string_view name,
                    const format::TextMap& section) {
-    // The values of these sections are text even if they look like numbers.
-    const bool is_text = name == "agent" || name == "tags" || name == "event_handlers" ||
-                         name == "view" || name == "ring_fingerprints";
     json.key(name);
     json.begin_map(0);
     for (const auto& [key, value] : section)
-        if (const auto number = is_text ? std::nullopt : as_number(value))
+        if (const auto number = is_text_stat(name, key) ? std::nullopt : as_number(value))
             json.uint_field(key, *number);
         else
             json.text_field(key, value);
