@@ -12,8 +12,12 @@ using Catch::Matchers::Contains;
 TEST_CASE("wait: finds a change that no event reports, by polling or at the deadline") {
     Agent agent;
     agent.backend.on_list = [&, first = true]() mutable {
-        if (std::exchange(first, false))
-            agent.later([&] { agent.backend.table[1].status = cluster::Status::Failed; });
+        if (!std::exchange(first, false))
+            return;
+        agent.later([&] {
+            agent.backend.table[1].status = cluster::Status::Failed;
+            ++agent.backend.view_index;  // or the server would reply from its cache
+        });
     };
     agent.start();
     const char* const timeout = GENERATE("--timeout=1h", "--timeout=400ms");
