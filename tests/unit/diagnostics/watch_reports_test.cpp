@@ -118,19 +118,17 @@ TEST_CASE("WatchReports: the number of reports is bounded, and expired ones make
 TEST_CASE("WatchReports: rejects an invalid report") {
     WatchScript watch;
     watch.report.state = WatchState::Failing;
-    SECTION("the name") {
-        watch.report.name = GENERATE(as<Bytes>(), "", "a; reboot", "a\nb", "-a", Bytes(65, 'a'));
-    }
-    SECTION("the reason") {
-        watch.report.why = Bytes(api::max_watch_reason_size + 1, 'x');
-    }
-    SECTION("the timeout") {
-        watch.report.timeout = GENERATE(Duration(-1), Duration::max());
-    }
-    SECTION("the state") {
-        watch.report.state = api::Keyword<WatchState>(BytesView("resting"));
-    }
-    CHECK_FALSE(watch.reports.record(watch.now, watch.user, watch.report));
+    const auto is_rejected = [&](auto field, const auto& value) {
+        api::WatchReport report = watch.report;
+        report.*field = value;
+        return !watch.reports.record(watch.now, watch.user, report);
+    };
+    for (const Bytes& name : std::vector<Bytes>{"", "a; reboot", "a\nb", "-a", Bytes(65, 'a')})
+        CHECK(is_rejected(&api::WatchReport::name, name));
+    CHECK(is_rejected(&api::WatchReport::why, Bytes(api::max_watch_reason_size + 1, 'x')));
+    CHECK(is_rejected(&api::WatchReport::timeout, Duration(-1)));
+    CHECK(is_rejected(&api::WatchReport::timeout, Duration::max()));
+    CHECK(is_rejected(&api::WatchReport::state, api::Keyword<WatchState>(BytesView("resting"))));
     CHECK(watch.is_silent());
 }
 
