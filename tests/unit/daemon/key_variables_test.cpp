@@ -43,7 +43,8 @@ struct Container {
     // Leaves the marker as an agent does, and returns the settings.
     Settings start(std::vector<std::string> arguments = {}) {
         const LoadedConfig loaded = load(std::move(arguments));
-        REQUIRE(loaded.errors == std::vector<std::string>());
+        CAPTURE(loaded.errors);
+        REQUIRE(loaded.errors.empty());
         files.erase("/data/key-variable");
         if (!loaded.settings.agent.key_variable.empty())
             files["/data/key-variable"] = loaded.settings.agent.key_variable;
