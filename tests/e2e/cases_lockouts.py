@@ -7,9 +7,9 @@ from cases_data_loss import losses
 from harness.agents import run_in
 from harness.cases import case
 from harness.enrolment import Admin, data_of, form_enrolled, succeeds
-from harness.lockouts import Deployments, check_move, is_encrypted, new_key, refusal, restart, with_variables
 from harness.recorder import Recorder, hook
 from harness.waiting import check, check_equal, wait_until
+from lockouts import Deployments, check_move, is_encrypted, new_key, refusal, restart, with_variables
 
 
 @case(budget=60, needs="muster")

@@ -2,8 +2,8 @@
 from cases_upgrade import TODAY, use
 from harness.cases import Run
 from harness.enrolment import form_enrolled, succeeds
-from harness.lockouts import Deployments, check_move, is_encrypted, new_key, refusal, with_variables
 from harness.waiting import check, wait_until
+from lockouts import Deployments, check_move, is_encrypted, new_key, refusal, with_variables
 from releases import FOURTH, Programs, case_for_each_release, since
 
 

@@ -3,10 +3,10 @@ import base64
 import os
 import signal
 
-from .agents import run_in
-from .enrolment import data_of, form_enrolled, succeeds
-from .recorder import Recorder, hook
-from .waiting import check_equal, wait_until
+from harness.agents import run_in
+from harness.enrolment import data_of, form_enrolled, succeeds
+from harness.recorder import Recorder, hook
+from harness.waiting import check_equal, wait_until
 
 
 def new_key():
