@@ -30,7 +30,7 @@ constexpr char lost_on_a_voter[] =
     R"(It has a new voter id. If the cluster has a leader, that adds it again, and no lock or job is
 lost. Once every voter is restored, they recover by themselves from the newest backup. Jobs that
 were claimed since may then run again, and kept holds are as they were. If only some voters can be
-restored and no majority is left, run `muster voters recover`. Afterwards, take new backups.
+restored and there is no leader, run `muster voters recover`. Afterwards, take new backups.
 )";
 
 int restore_failed(const Error& error) {
