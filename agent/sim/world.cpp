@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/core/cluster/queries/key_change.h"
+#include "agent/features/hosts/driver/former_events.h"
 #include "agent/features/hosts/driver/host_driver.h"
 #include "agent/features/locks/driver/lock_driver.h"
 #include "agent/features/services/driver/publication.h"
@@ -71,6 +72,7 @@ void World::boot(HostId id) {
     if (host.config.identity) {
         if (host.keys.empty())  // the agent uses a random key until it has a list
             (void)host.keys.install(host.config.identity->host_key);
+        host.config.key_fingerprint = former_events_fingerprint(host.keys.keys().front());
         reseal(host);
     }
     host.config.swim.packet_overhead = host.seal.packet_overhead();

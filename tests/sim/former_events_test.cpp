@@ -18,7 +18,10 @@ Options with_identities() {
 // The admin of one cluster. `letter` selects the admin key and the first gossip key.
 class Founder {
 public:
-    Founder(Sim& sim, char letter) : id(sim.add()), sim_(sim), key_(letter) { init(letter); }
+    Founder(Sim& sim, char letter) : Founder(sim, letter, sim.add()) {}
+    Founder(Sim& sim, char letter, HostId host) : id(host), sim_(sim), key_(letter) {
+        init(letter);
+    }
 
     // Does what `muster init --force` and a restart do.
     void init(char admin_letter) {
@@ -76,6 +79,16 @@ private:
     std::uint64_t lists_ = 0;
     std::optional<hosts::Contents> contents_;
 };
+
+// Starts a host that has no identity, but the first gossip key of the cluster `letter`.
+HostId start_with_keyring(Sim& sim, char letter, const Hosts& seeds = {}) {
+    const HostId host = sim.add();
+    sim.set_keys(host, *swim::read_keyring(test::key_of(letter, swim::max_key_size).base64()));
+    sim.set_seeds(host, seeds);
+    sim.boot(host);
+    sim.run_for(10s);
+    return host;
+}
 
 void deploy(Sim& sim, HostId host, BytesView payload) {
     REQUIRE(sim.user_event(host, "deploy", payload));
@@ -252,6 +265,33 @@ TEST_CASE(
     sim.run_for(repair);
     CHECK(deployed(sim, host) == Payloads{"seen", "missed"});
     CHECK(deployed(sim, first.id) == Payloads{"seen", "missed"});
+}
+
+TEST_CASE("Former events: a host with a shared keyring catches up only in its own cluster") {
+    const std::string former = GENERATE("same cluster", "other cluster", "alone with the same key");
+    CAPTURE(former);
+    Sim sim{GENERATE(from_range(seeds(2))), with_identities()};
+    const HostId founder = start_with_keyring(sim, 'a');
+    start_with_keyring(sim, 'a', {founder});
+    const HostId host = former == "same cluster" ? start_with_keyring(sim, 'a', {founder})
+                        : former == "other cluster"
+                            ? start_with_keyring(sim, 'p', {start_with_keyring(sim, 'p')})
+                            : start_with_keyring(sim, 'a');
+    race_ahead(sim, host);
+    sim.kill(host);
+    deploy(sim, founder, "missed");
+    Founder first(sim, 'a', founder);
+    const HostId inviter = first.enrol(sim.add());
+    sim.run_for(1min);
+    first.invite(host, inviter);
+    first.start(host);
+    deploy(sim, inviter, "joined");
+    sim.run_for(repair);
+    CHECK_THAT(deployed(sim, host),
+               Catch::Matchers::UnorderedEquals(
+                   former == "same cluster" ? Payloads{"missed", "joined"} : Payloads{"joined"}));
+    CHECK(deployed(sim, founder) == Payloads{"missed", "joined"});
+    CHECK(sim.node(founder).stats().missed_events == 0);
 }
 
 TEST_CASE("Former events: an event under the new identity outlasts a restart without a network") {

@@ -25,7 +25,8 @@ struct FeatureConfig {
     Bytes kv = {};  // the stored settings; see KvDriver
     bool kv_was_lost = false;
     bool kv_has_other_label = false;
-    Bytes host_list = {};  // as stored; may be empty
+    Bytes host_list = {};        // as stored; may be empty
+    Bytes key_fingerprint = {};  // of the primary key at the start; see FormerEvents
 };
 
 struct FeatureEffects {

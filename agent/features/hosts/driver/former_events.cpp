@@ -40,11 +40,11 @@ std::optional<SavedIdentity> decode_saved_identity(BytesView bytes) {
     return in.failed() ? std::nullopt : std::optional(std::move(saved));
 }
 
+}  // namespace
+
 Bytes former_events_fingerprint(const swim::Key& key) {
     return swim::hmac_sha256(key.bytes(), {"muster former events"});
 }
-
-}  // namespace
 
 FormerEvents::FormerEvents(const Core& core, const NodeConfig& config, bool has_list)
     : core_(core),
@@ -73,6 +73,10 @@ FormerEvents::FormerEvents(const Core& core, const NodeConfig& config, bool has_
         return;
     core_.cluster.withhold_events();
     was_withholding_ = true;
+    // A run without an identity, or of an older version, saved no key. The keyring still has it
+    // until the list is stored. A host that was alone has no cluster to return to.
+    if (last.fingerprint.empty() && !has_list && !snapshot.members.empty())
+        key_fingerprint_ = config.key_fingerprint;
     inviter_ = config.identity->seeds.front().plain();
     former_members_ = hosts::decode_addresses(snapshot.host_addresses);
     for (const cluster::SavedMember& member : snapshot.members)

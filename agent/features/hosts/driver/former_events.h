@@ -13,6 +13,9 @@
 
 namespace muster {
 
+// Returns a value that identifies the key in a snapshot, and does not reveal it.
+Bytes former_events_fingerprint(const swim::Key& key);
+
 class FormerEvents {
 public:
     // `has_list` is true if the stored host list opens with the identity.
