@@ -20,8 +20,9 @@ class Delegate {
 public:
     virtual ~Delegate() = default;
 
-    // Appends the user state of a push/pull (Serf's clocks, statuses and recent events).
-    virtual void append_user_state(bool join, Bytes& out) const = 0;
+    // Appends the user state of a push/pull (Serf's clocks, statuses and recent events). A reply is
+    // sent at once, but the layer above may hold a request back.
+    virtual void append_user_state(bool join, bool is_reply, Bytes& out) const = 0;
     // Appends the payload of an ack to a direct ping (Serf's coordinates), if there is one.
     virtual void append_ack_payload(Bytes& out) const = 0;
     // Returns the address and incarnation at which a member failed or left, or nullopt if it is not

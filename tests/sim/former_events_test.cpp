@@ -294,6 +294,46 @@ TEST_CASE("Former events: a host with a shared keyring catches up only in its ow
     CHECK(sim.node(founder).stats().missed_events == 0);
 }
 
+TEST_CASE("Former events: a new member skips earlier events although its seed has no host list") {
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    const HostId founder = start_with_keyring(sim, 'a');
+    const HostId host = start_with_keyring(sim, 'a', {founder});
+    const HostId other = start_with_keyring(sim, 'a', {founder});
+    deploy(sim, founder, "earlier");
+    Founder first(sim, 'a', founder);
+    first.invite(host);
+    sim.kill(founder);
+    sim.restart(host);
+    sim.run_for(10s);
+    REQUIRE(!sim.node(host).feature<HostDriver>().list());
+    const HostId newcomer = start_with_keyring(sim, 'a', {host});
+    deploy(sim, other, "joined");
+    sim.run_for(repair);
+    CHECK(deployed(sim, newcomer) == Payloads{"joined"});
+    CHECK(deployed(sim, host) == Payloads{"earlier", "joined"});
+}
+
+TEST_CASE("Former events: a member that returns gets the events of a host without a host list") {
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    const HostId founder = start_with_keyring(sim, 'a');
+    const HostId host = start_with_keyring(sim, 'a', {founder});
+    const HostId other = start_with_keyring(sim, 'a', {founder});
+    Founder first(sim, 'a', founder);
+    first.invite(host);
+    sim.kill(founder);
+    sim.kill(other);
+    sim.restart(host);
+    sim.run_for(15s);
+    deploy(sim, host, "missed");
+    sim.restart(host);  // empties its gossip queue
+    sim.run_for(15s);
+    sim.boot(other);
+    sim.run_for(repair);
+    REQUIRE(!sim.node(host).feature<HostDriver>().list());
+    CHECK(deployed(sim, other) == Payloads{"missed"});
+    CHECK(deployed(sim, host) == Payloads{"missed"});
+}
+
 TEST_CASE("Former events: an event under the new identity outlasts a restart without a network") {
     const bool is_same_cluster = GENERATE(false, true);
     Sim sim{GENERATE(from_range(seeds(3))), with_identities()};

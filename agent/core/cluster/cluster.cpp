@@ -263,11 +263,12 @@ void Cluster::repeat_missed_prunes(const PushPull& state, Output& out) {
     }
 }
 
-void Cluster::user_state(Bytes& out, std::optional<TimePoint> now, BytesView sync_state) const {
+void Cluster::user_state(Bytes& out, std::optional<TimePoint> now, BytesView sync_state,
+                         bool is_reply) const {
     PushPull state;
     state.sync_state = sync_state;
     state.ltime = clock_.time();
-    buffers_.fill(state);
+    buffers_.fill(state, is_reply);
     state.status_ltimes.reserve(members_.table().size());
     for (const auto& [name, member] : members_.table()) {
         state.status_ltimes.push_back({name, member.status_ltime});

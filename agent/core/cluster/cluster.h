@@ -61,9 +61,9 @@ public:
     // wire_event() that results from the same push/pull.
     void import_holds(TimePoint now, BytesView bytes) { hold_outs_.import_holds(now, bytes); }
     // Appends the local push/pull state. Pass `now` when replying to a joining member, to include
-    // the members that are held out.
+    // the members that are held out. For `is_reply`, see EventBuffers::withhold_events().
     void user_state(Bytes& out, std::optional<TimePoint> now = std::nullopt,
-                    BytesView sync_state = {}) const;
+                    BytesView sync_state = {}, bool is_reply = false) const;
     // Reports that a broadcast with an id has left SWIM's queue, either because it reached its
     // transmit limit or because it was dropped.
     void transmitted(TimePoint now, BroadcastId id, Output& out);

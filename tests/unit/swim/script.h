@@ -37,7 +37,7 @@ inline Bytes name(unsigned i) {
 }
 
 struct NoState final : Delegate {
-    void append_user_state(bool, Bytes& out) const override { out += "user state"; }
+    void append_user_state(bool, bool, Bytes& out) const override { out += "user state"; }
     void append_ack_payload(Bytes&) const override {}
 };
 

@@ -180,13 +180,14 @@ void EventBuffers::ignore_events_before(LamportTime ltime) {
     }
 }
 
-void EventBuffers::fill(PushPull& state) const {
-    state.event_ltime = withheld_ ? 0 : event_clock_.time();
+void EventBuffers::fill(PushPull& state, bool is_reply) const {
+    const bool withholds = withheld_ && (!is_reply || awaited_start_);
+    state.event_ltime = withholds ? 0 : event_clock_.time();
     state.query_ltime = query_clock_.time();
     const auto& slots = events_.slots();
     state.slots = slots.size();
     for (std::size_t i = 0; i < slots.size(); ++i) {
-        if (withheld_ || slots[i].items.empty())
+        if (withholds || slots[i].items.empty())
             continue;
         PushPull::Slot slot;
         slot.position = i;

@@ -56,7 +56,7 @@ public:
     void ignore_events_before(LamportTime ltime);
     // Copies the clocks and the buffered events into `state`. The views are valid until the next
     // non-const call.
-    void fill(PushPull& state) const;
+    void fill(PushPull& state, bool is_reply) const;
 
     // ---- former events: those that the node got under an earlier identity ----
 
@@ -66,6 +66,8 @@ public:
     // Returns the former events that the next restore() may be given.
     const std::vector<EventDigest>& former_events() const { return former_; }
     // Leaves the events and their clock out of push/pulls, because they may be another cluster's.
+    // Until release_events(), replies still have them: the node has only its former keys, so a peer
+    // that reaches it is of its former cluster. A request may be sent later, under a new key.
     void withhold_events() { withheld_.emplace(); }
     bool withholds_events() const { return withheld_.has_value(); }
     // Ends that: at once with EventStart::Continue, and otherwise at the next peer's clock.
