@@ -63,6 +63,18 @@ def a_move_without_the_new_identity_keeps_the_data(hosts):
     hosts.must("n1", "systemctl start musterd; muster data get route")
 
 
+@scene("place 3 invited")
+def a_rename_is_not_confirmed_while_the_host_is_cut_off(hosts):
+    hosts.must("n1", block("maintain.md", "Rename a host", "muster invite"))
+    hosts.perform("copy n1 n3 n4.identity")
+    hosts.perform("cut n3")
+    hosts.must("n3", block("maintain.md", "Rename a host", "muster enrol"))
+    confirmation = block("maintain.md", "Rename a host", "n4=alive")
+    check("n4" in check_fails(hosts, "n1", confirmation), "the check does not name the missing host")
+    hosts.perform("heal")
+    hosts.until("n1", impatient(confirmation))
+
+
 @scene("place 1 invited")
 def a_backup_fails_while_the_agent_is_down(hosts):
     backup = block("maintain.md", "Back up")
