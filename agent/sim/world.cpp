@@ -69,10 +69,11 @@ void World::boot(HostId id) {
     Host& host = at(id);
     MUSTER_ASSERT(run_ids_[id] == 0);
     host.config.swim.advertise = endpoint_of(host.address);
+    host.config.key_fingerprint =
+        host.keys.empty() ? Bytes() : former_events_fingerprint(host.keys.keys().front());
     if (host.config.identity) {
         if (host.keys.empty())  // the agent uses a random key until it has a list
             (void)host.keys.install(host.config.identity->host_key);
-        host.config.key_fingerprint = former_events_fingerprint(host.keys.keys().front());
         reseal(host);
     }
     host.config.swim.packet_overhead = host.seal.packet_overhead();

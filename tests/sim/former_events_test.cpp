@@ -80,10 +80,14 @@ private:
     std::optional<hosts::Contents> contents_;
 };
 
+void set_key(Sim& sim, HostId host, char letter) {
+    sim.set_keys(host, *swim::read_keyring(test::key_of(letter, swim::max_key_size).base64()));
+}
+
 // Starts a host that has no identity, but the first gossip key of the cluster `letter`.
 HostId start_with_keyring(Sim& sim, char letter, const Hosts& seeds = {}) {
     const HostId host = sim.add();
-    sim.set_keys(host, *swim::read_keyring(test::key_of(letter, swim::max_key_size).base64()));
+    set_key(sim, host, letter);
     sim.set_seeds(host, seeds);
     sim.boot(host);
     sim.run_for(10s);
@@ -200,7 +204,7 @@ TEST_CASE("Former events: the rules outlast restarts before the new cluster is r
     const HostId second = first.enrol(sim.add());
     Founder former(sim, 'p');
     const HostId host = former.enrol(sim.add());
-    sim.set_keys(host, *swim::read_keyring(test::key_of('p', swim::max_key_size).base64()));
+    set_key(sim, host, 'p');
     deploy(sim, former.id, "former");
     for (const char* payload : {"one", "two", "three", "four"})
         deploy(sim, first.id, payload);
@@ -268,17 +272,23 @@ TEST_CASE(
 }
 
 TEST_CASE("Former events: a host with a shared keyring catches up only in its own cluster") {
-    const std::string former = GENERATE("same cluster", "other cluster", "alone with the same key");
-    CAPTURE(former);
+    const std::string former = GENERATE("same cluster", "other cluster", "alone");
+    const char key = former == "same cluster" ? 'a' : GENERATE('a', 'p');
+    const bool gets_new_key = key == 'p' && GENERATE(false, true);
+    CAPTURE(former, key, gets_new_key);
     Sim sim{GENERATE(from_range(seeds(2))), with_identities()};
     const HostId founder = start_with_keyring(sim, 'a');
     start_with_keyring(sim, 'a', {founder});
-    const HostId host = former == "same cluster" ? start_with_keyring(sim, 'a', {founder})
-                        : former == "other cluster"
-                            ? start_with_keyring(sim, 'p', {start_with_keyring(sim, 'p')})
-                            : start_with_keyring(sim, 'a');
+    Hosts peers;
+    if (former != "alone")
+        peers.push_back(former == "same cluster" ? founder : start_with_keyring(sim, key));
+    const HostId host = start_with_keyring(sim, key, peers);
     race_ahead(sim, host);
     sim.kill(host);
+    if (former == "other cluster")
+        sim.kill(peers.front());  // or the host would merge two clusters that have the same key
+    if (gets_new_key)
+        set_key(sim, host, 'a');
     deploy(sim, founder, "missed");
     Founder first(sim, 'a', founder);
     const HostId inviter = first.enrol(sim.add());

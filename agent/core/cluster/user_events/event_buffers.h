@@ -67,7 +67,7 @@ public:
     const std::vector<EventDigest>& former_events() const { return former_; }
     // Leaves the events and their clock out of push/pulls, because they may be another cluster's.
     // Until release_events(), replies still have them: the node has only its former keys, so a peer
-    // that reaches it is of its former cluster. A request may be sent later, under a new key.
+    // that reaches it is normally of its former cluster. A request may go out under a new key.
     void withhold_events() { withheld_.emplace(); }
     bool withholds_events() const { return withheld_.has_value(); }
     // Ends that: at once with EventStart::Continue, and otherwise at the next peer's clock.

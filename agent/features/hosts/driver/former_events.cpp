@@ -67,16 +67,12 @@ FormerEvents::FormerEvents(const Core& core, const NodeConfig& config, bool has_
     const std::optional<SavedIdentity> saved = decode_saved_identity(snapshot.former_events);
     const bool is_new = is_invited && (saved ? saved->fingerprint != fingerprint_ : !has_list);
     const SavedIdentity last = saved.value_or(SavedIdentity());
-    key_fingerprint_ = last.key_fingerprint;
+    key_fingerprint_ = config.identity ? last.key_fingerprint : config.key_fingerprint;
     core_.cluster.set_former_events(last.former_events, is_new);
     if (!is_new && !(is_invited && last.is_new))
         return;
     core_.cluster.withhold_events();
     was_withholding_ = true;
-    // A run without an identity, or of an older version, saved no key. The keyring still has it
-    // until the list is stored. A host that was alone has no cluster to return to.
-    if (last.fingerprint.empty() && !has_list && !snapshot.members.empty())
-        key_fingerprint_ = config.key_fingerprint;
     inviter_ = config.identity->seeds.front().plain();
     former_members_ = hosts::decode_addresses(snapshot.host_addresses);
     for (const cluster::SavedMember& member : snapshot.members)
@@ -98,20 +94,20 @@ void FormerEvents::poll(const hosts::Contents& list) {
     }
 }
 
-// The cluster is the same if it has this host's last gossip key, or has just replaced it. After
-// more changes of the key, only the inviter tells, because any other former member may have moved
-// to this cluster first.
+// The cluster is the same if it lists a former member, and has this host's last gossip key or has
+// just replaced it. Neither is enough: two clusters may share a key, and a former member may have
+// moved to this cluster first. After more changes of the key, only the inviter tells.
 cluster::EventStart FormerEvents::choose_start(const hosts::Contents& list,
                                                const Endpoint& inviter) const {
-    const auto is_inviter = [&](const auto& member) {
-        return member.second == inviter && list.is_listed(member.first);
-    };
     const auto was_ours = [this](const swim::Key& key) {
         return former_events_fingerprint(key) == key_fingerprint_;
     };
     const bool has_our_key =
         was_ours(list.key) || (list.previous_key && was_ours(*list.previous_key));
-    if (!has_our_key && std::none_of(former_members_.begin(), former_members_.end(), is_inviter))
+    const auto proves_same_cluster = [&](const auto& member) {
+        return list.is_listed(member.first) && (has_our_key || member.second == inviter);
+    };
+    if (std::none_of(former_members_.begin(), former_members_.end(), proves_same_cluster))
         return cluster::EventStart::Skip;
     return list.evictions(core_.name) > 0 ? cluster::EventStart::CatchUp
                                           : cluster::EventStart::Continue;
