@@ -100,7 +100,7 @@ def a_lock_in_a_timed_out_hook_signals_its_command_once_and_releases_after_it(ru
                    "echo started\nsleep 100\n")
     script = f"{BINARIES['muster']} lock deploy -- sh {job}; true"
     agent = run.cluster().add("muster", data=True, profile="lan", extra=["--voter", "--expect=1"],
-                              config=hook("deploy", "user", shell=script, timeout="5s", retries=0)).start()
+                              config=hook("deploy", "user:deploy", shell=script, timeout="5s", retries=0)).start()
     succeeds(agent, "lock", "deploy", "--", "true")
     succeeds(agent, "event", "deploy")
     wait_until(log.exists, 20, "the hook's command")
