@@ -22,11 +22,8 @@ def install_alerts(hosts):
         hosts.write(name, "/usr/local/bin/curl", f'#!/bin/sh\n{needs_network}\nexec /usr/bin/curl "$@"\n')
         hosts.write(name, "/etc/muster/conf.d/page.toml", block("alerts.md", "Page when a host fails"))
         hosts.write(name, "/etc/muster/conf.d/mail.toml", block("alerts.md", "Send one mail for the cluster"))
-        hosts.write(name, "/etc/muster/conf.d/role.toml", '[tag]\nrole = "web"\n')
         hosts.must(name, "chmod +x /usr/local/bin/{page,curl}; muster reload")
         hosts.until(name, "ss -ltn | grep 127.0.0.1:25")
-    for name in hosts.names:
-        hosts.until(name, "test $(muster members | grep -c role=web) = 3")
 
 
 def check_alerts(hosts, survivors, failed):
@@ -52,6 +49,28 @@ def the_example_files_are_the_pages_hooks_and_load_together(hosts):
     hosts.must("n1", "muster reload")
     names = hosts.must("n1", "muster hooks status --json | jq -r .name").split()
     check_equal(sorted(names), ["absent", "mail", "page"], "the hooks")
+
+
+@scene("place 2 invited")
+def a_crash_of_a_host_without_a_role_raises_an_alert(hosts):
+    install_alerts(hosts)
+    check_equal(hosts.must("n1", "muster members").count("role="), 0, "the number of hosts with a role")
+    hosts.perform("kill n2")
+    check_alerts(hosts, ["n1"], ["n2"])
+
+
+@scene("place 3 invited")
+def the_pagers_filter_selects_by_role_once_it_is_uncommented(hosts):
+    install_alerts(hosts)
+    for name in hosts.names:
+        hosts.must(name, "sed -i 's/^# tags/tags/' /etc/muster/conf.d/page.toml; muster reload")
+    hosts.must("n2", "muster tags set role=db")
+    hosts.until("n1", "muster members | grep role=db")
+    hosts.perform("kill n2")
+    hosts.perform("kill n3")
+    hosts.until("n1", "test $(grep -c '^n. at ' /mnt/mail) = 2", 90)
+    hosts.until("n1", QUEUES_EMPTY)
+    check_equal(hosts.must("n1", "cut -d' ' -f1 /mnt/pages"), "n2\n", "the hosts in the pages")
 
 
 @scene("place 3 invited")
