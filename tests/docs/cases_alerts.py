@@ -1,11 +1,14 @@
 """The pager and mail hooks of alerts.md report each crash once, and no healthy host."""
+import email
 import pathlib
 import re
+import shlex
 import time
+import tomllib
 
 import documents
 from harness.agents import ROOT
-from harness.waiting import check_equal, wait_until
+from harness.waiting import check, check_equal, wait_until
 from recipes import block, scene
 
 ALL_ALIVE = "muster wait --members 3 --timeout 1s"
@@ -160,3 +163,43 @@ def a_test_raises_one_page_and_one_mail(hosts):
     install_alerts(hosts)
     hosts.must("n2", "muster hooks test page; muster hooks test mail")
     check_alerts(hosts, ["n2"], ["n2"])
+
+
+def check_headers(text):
+    """Returns the mail's Message-ID."""
+    mail = email.message_from_string(text)
+    check_equal(mail.keys(), ["From", "To", "Date", "Message-ID", "Subject"], "the headers")
+    check(re.fullmatch(r"<[0-9a-f-]{36}@example\.com>", mail["Message-ID"]), f"an invalid Message-ID in: {text}")
+    return mail["Message-ID"]
+
+
+@scene("place 2 invited")
+def each_mail_has_its_own_message_id_whatever_the_time_and_the_names(hosts):
+    """The clock stands still, and both hosts use the same names, so neither can make the IDs differ."""
+    names = ["two words", "a>b@c", "$(touch /mnt/ran)`touch /mnt/ran`", "a\nBcc: b@example.com\r\n.\nQUIT\nEND"]
+    recipes = {"mail": block("alerts.md", "Send one mail for the cluster"),
+               "absent": block("alerts.md", "Report a host that does not return")}
+    ids = []
+
+    def send(host, command):
+        text = hosts.must(host, f"rm -f /mnt/mail; {command} > /dev/null; cat /mnt/mail")
+        ids.append(check_headers(text))
+        return text
+
+    for host in hosts.names:
+        hosts.begin(host, "python3 /mnt/mail_server.py /mnt/mail")
+        hosts.write(host, "/usr/local/bin/date", '#!/bin/sh\nexec /bin/date -d @1800000000 "$@"\n')
+        hosts.until(host, "chmod +x /usr/local/bin/date; ss -ltn | grep 127.0.0.1:25")
+        for hook, recipe in recipes.items():
+            hosts.write(host, f"/etc/muster/conf.d/{hook}.toml", recipe)
+            hosts.must(host, "muster reload")
+            send(host, f"muster hooks test {hook}")
+            script = shlex.quote(tomllib.loads(recipe)["hook"][0]["shell"])
+            for name in names:
+                quoted = shlex.quote(name)
+                text = send(host, f"MUSTER_CAUSE=test MUSTER_MEMBER={quoted} MUSTER_SELF={quoted} sh -c {script}")
+                # The mock server does not remove the dot that SMTP adds to a line that begins with one.
+                check(f"Reported by: {name}".split() == text[text.index("Reported by"):].replace("..", ".").split(),
+                      f"the name {name!r} is not text in: {text}")
+    hosts.must("n1", "test ! -e /mnt/ran")
+    check_equal(len(set(ids)), len(ids), "the number of different IDs")
