@@ -203,3 +203,16 @@ def each_mail_has_its_own_message_id_whatever_the_time_and_the_names(hosts):
                       f"the name {name!r} is not text in: {text}")
     hosts.must("n1", "test ! -e /mnt/ran")
     check_equal(len(set(ids)), len(ids), "the number of different IDs")
+
+
+@scene("place 2 invited")
+def the_man_pages_greeting_is_not_held_up_by_a_join_at_an_old_address(hosts):
+    steps = documents.scenes_of(ROOT, "docs/muster-hooks.7")[0][0].steps
+    hosts.write("n1", "/etc/muster/conf.d/greet.toml", next(step.text for step in steps if "greet" in step.text))
+    hosts.write("n1", "/usr/local/bin/greet", '#!/bin/sh\n[ "$1" = 10.0.0.22:7946 ] && touch /mnt/greeted\n')
+    hosts.must("n1", "chmod +x /usr/local/bin/greet; muster reload")
+    hosts.perform("kill n2")
+    hosts.until("n1", "muster wait --member n2=failed --timeout 1s")
+    hosts.must("n2", "ip addr del 10.0.0.2/24 dev eth0; ip addr add 10.0.0.22/24 dev eth0")
+    hosts.perform("start n2")
+    hosts.until("n1", "test -e /mnt/greeted")
