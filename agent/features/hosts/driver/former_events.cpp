@@ -15,7 +15,7 @@ namespace {
 struct SavedIdentity {
     Bytes fingerprint;
     Bytes key_fingerprint;
-    bool is_new = false;  // the node still withheld its events
+    bool withholds_events = false;
     std::vector<cluster::EventDigest> former_events;
 };
 
@@ -30,7 +30,7 @@ std::optional<SavedIdentity> decode_saved_identity(BytesView bytes) {
     saved.fingerprint = fingerprint;
     in.read_string(key_fingerprint);
     saved.key_fingerprint = key_fingerprint;
-    in.read_bool(saved.is_new);
+    in.read_bool(saved.withholds_events);
     in.read_array(count);
     for (; count >= 2 && !in.failed(); count -= 2) {
         cluster::EventDigest& digest = saved.former_events.emplace_back();
@@ -69,7 +69,7 @@ FormerEvents::FormerEvents(const Core& core, const NodeConfig& config, bool has_
     const SavedIdentity last = saved.value_or(SavedIdentity());
     key_fingerprint_ = config.identity ? last.key_fingerprint : config.key_fingerprint;
     core_.cluster.set_former_events(last.former_events, is_new);
-    if (!is_new && !(is_invited && last.is_new))
+    if (!is_new && !(is_invited && last.withholds_events))
         return;
     core_.cluster.withhold_events();
     was_withholding_ = true;
