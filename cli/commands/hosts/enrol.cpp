@@ -16,6 +16,7 @@
 #include "cli/commands/hosts/admin.h"
 #include "cli/commands/hosts/seed_check.h"
 #include "cli/commands/keys/key_requests.h"
+#include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
 #include "swim/wire/digest.h"
 
@@ -62,6 +63,8 @@ struct RunningAgent {
     bool is_enrolled = false;
     bool is_encrypted = false;
     bool has_peers = false;
+    std::string data_dir = {};  // empty if it has none
+    std::vector<Endpoint> live_peers = {};
 };
 
 // Fails if the agent could not start with an identity.
@@ -78,9 +81,16 @@ Result<RunningAgent> inspect_agent(Client& client) {
     const auto is_peer = [](const api::MemberInfo& member) {
         return member.self != true && member.status != api::MemberStatus::Left;
     };
-    return RunningAgent{api::stat(*stats, "agent", "name"), stats->sections.contains("hosts"),
-                        api::stat(*stats, "serf", "encrypted") == "true",
-                        std::any_of(members->members.begin(), members->members.end(), is_peer)};
+    RunningAgent agent{api::stat(*stats, "agent", "name"), stats->sections.contains("hosts"),
+                       api::stat(*stats, "serf", "encrypted") == "true",
+                       std::any_of(members->members.begin(), members->members.end(), is_peer)};
+    for (const api::ConfigEntry& entry : config->entries)
+        if (entry.key == "data_dir")
+            agent.data_dir = entry.value;
+    for (const api::MemberInfo& member : members->members)
+        if (member.self != true && member.status == api::MemberStatus::Alive)
+            agent.live_peers.push_back(member.endpoint.plain());
+    return agent;
 }
 
 // The options and steps that both commands have.
@@ -291,6 +301,16 @@ private:
 };
 
 class EnrolHost final : public IdentityCommand {
+public:
+    void declare(FlagSet& flags) override {
+        flags
+            .option("--data-dir", "DIR", data_dir_,
+                    "the data directory to check if no agent is running (default: /var/lib/muster)")
+            .not_empty();
+        IdentityCommand::declare(flags);
+    }
+
+private:
     Result<std::string> write(const Context& context, Client* /*client*/) override {
         if (::isatty(STDIN_FILENO) == 1)
             context.warn("paste the line from `muster invite`, and press Enter and Ctrl-D");
@@ -316,7 +336,13 @@ class EnrolHost final : public IdentityCommand {
         }
         if (auto result = write_secret_files({identity_file(*identity)}); !result)
             return result.error();
-        if (stored && !is_same) {
+        if (const std::string used = is_same ? "" : used_data_dir(*identity); !used.empty()) {
+            context.warn("warning: an agent has used " + format::printable(used) +
+                         ". If this host is new to the cluster or was evicted from it, stop "
+                         "musterd and empty that directory, or hooks with `only = \"leader\"` can "
+                         "skip events. If the host stays in its cluster, keep the directory (see "
+                         "form-a-cluster.md in the manual)");
+        } else if (stored && !is_same) {
             context.warn(
                 "if this host was a voter in another cluster, also empty its data directory "
                 "before the agent starts (see maintain.md in the manual)");
@@ -331,6 +357,23 @@ class EnrolHost final : public IdentityCommand {
             json.boolean_field("changed", !is_same);
         });
     }
+
+    // Returns the data directory if its journal may have another cluster's user events, and
+    // otherwise an empty string. The hooks on the leader would take identical events of the new
+    // cluster for handled (docs/internals/events.md, "A new identity").
+    std::string used_data_dir(const hosts::Identity& identity) const {
+        if (!agent())
+            return path_exists(data_dir_ + "/journal.db") ? data_dir_ : "";
+        // A host that is in touch with its inviters stays in its cluster. It may be a voter, which
+        // must not be advised to delete its votes.
+        const auto is_live_peer = [this](const Endpoint& seed) {
+            return is_in(seed.plain(), agent()->live_peers);
+        };
+        const bool stays = std::any_of(identity.seeds.begin(), identity.seeds.end(), is_live_peer);
+        return stays ? "" : agent()->data_dir;
+    }
+
+    std::string data_dir_ = os::service_data_dir;
 };
 
 }  // namespace
@@ -359,6 +402,8 @@ void add_enrol_command(CommandTable& table) {
          "The command checks the identity with the hosts that it names, and refuses an evicted one "
          "without overwriting anything. If none of them answers, it warns and stores the identity "
          "unchecked. That is always the case in a cluster with a `label`.\n\n"
+         "It also warns if an agent has used the data directory. Empty that directory if the host "
+         "is new to the cluster or was evicted from it.\n\n"
          R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});
     table.add_alias("enroll");
 }
