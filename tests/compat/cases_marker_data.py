@@ -1,7 +1,9 @@
 """The current build must honour the markers in the journals that releases stored. See marker_data.py."""
 import json
 import shutil
+import sqlite3
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -22,7 +24,8 @@ FIXTURE_SHA256 = {"77ef786f": "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3
                   "d49eb274": "acf27553882872de7523dbe20846eab16fc3c0f11d68340b36775da73e219ac9",
                   "089bf901": "7e899b9233fb2d77fb1f80989c7cb62feedabc7ad8865b5ff9a07ee29f5527e3",
                   "70fead42": "588fdfce50c1cc21d1ec07a737327db2860f04fe5029ae8f4897227ed889bb02",
-                  "62f54099": "4b3ebd7b3d83eb2ed042202bc756605496e4c97806b0dd9c047f2951ef90de5c"}
+                  "62f54099": "4b3ebd7b3d83eb2ed042202bc756605496e4c97806b0dd9c047f2951ef90de5c",
+                  "7fb3540b": "5c45ba70d5aa999dfbb49446bfcd3daa64e764f0f645d5e6ddf20f5983aea333"}
 FixtureCase = Callable[[Run, Path], None]
 
 
@@ -111,3 +114,17 @@ def reports_a_forgotten_member_only_to_a_watch_of_failures(run: Run, fixture: Pa
 
     check_equal(leaves("member-leave"), ["left-peer"], "the leaves alone")
     check_equal(leaves("member-leave,member-failed"), ["left-peer", "voter"], "the leaves, with failures")
+
+
+@case()
+def stored_data_of_7fb3540b_keeps_its_record_of_the_identity(run: Run) -> None:
+    agent = host_on_copy(Path(__file__).resolve().parent / "data/7fb3540b", run.cluster(), "standby")
+
+    def record() -> list[tuple[bytes]]:
+        with closing(sqlite3.connect(data_directory(agent) / "state.db")) as database:
+            return database.execute("SELECT state FROM former_events").fetchall()
+
+    stored = record()
+    check_equal(len(stored), 1, "the rows that the release wrote")
+    agent.start().terminate()
+    check_equal(record(), stored, "the rows after a run")

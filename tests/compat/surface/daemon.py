@@ -5,9 +5,10 @@ import signal
 
 from harness.agents import BINARIES, ENVIRONMENT, run_in
 from harness.cases import Run
+from harness.enrolment import data_of
 
 from .items import Surface
-from .programs import DEADLINE, json_lines, write_file
+from .programs import DEADLINE, KEY, json_lines, write_file
 
 SCENARIOS = ("rolling-restart", "partition", "lossy", "overload", "mass-crash")
 CONSUL_SERVICE = '{"service": {"name": "a", "port": 80}}'
@@ -69,6 +70,16 @@ def collect_agents(run: Run, surface: Surface) -> None:
         surface.add_value("musterd --log-format json: ", line)
 
 
+def collect_key_variable(run: Run, surface: Surface) -> None:
+    agent = run.cluster().add("muster", data=True, under=["env", f"MUSTER_ENCRYPT_KEY={KEY}"]).start()
+    agent.terminate(signal.SIGUSR1)
+    surface.add("content of the file key-variable", (data_of(agent) / "key-variable").read_text())
+    agent.under = []
+    surface.add("musterd without the variable that held its key",
+                f"exit {agent.start(wait=False).wait_ended(DEADLINE)}")
+
+
 def collect(run: Run, surface: Surface) -> None:
     collect_commands(run, surface)
+    collect_key_variable(run, surface)
     collect_agents(run, surface)

@@ -84,6 +84,8 @@ def alone(api: Connection) -> None:
     call("config")
     call("release-hold", {"Node": "unknown"}, succeeds=False)
     call("hooks-test", {"Hook": "failing"})
+    call("watch-report", {"Name": "watch", "State": "succeeded", "Why": "", "Timeout": MS, "FailingFor": 0,
+                          "FirstEvent": False})
     call("leader-resign", {"HoldOff": MS}, succeeds=False)
 
 
