@@ -144,6 +144,8 @@ _${name}() {
         [[ \$before != -* ]] || value=\$(_${name}_value "\$place" "\$before")
         [ -n "\$value" ] || [ -n "\$(_${name}_commands "\$place")" ] || value=\$(_${name}_value "\$place" "")
     fi
+    # This makes bash quote the name, and end a folder with a slash instead of a space.
+    case \$value in files | directories) compopt -o filenames 2>/dev/null ;; esac
     case \$value in
         "words "*) mapfile -t COMPREPLY < <(compgen -W "\${value#words }" -- "\$word") ;;
         files) mapfile -t COMPREPLY < <(compgen -f -- "\$word") ;;
