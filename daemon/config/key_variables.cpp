@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "agent/platform/format/input.h"
 #include "agent/storage/store/host_list_file.h"
 #include "agent/storage/store/marker.h"
 
@@ -23,7 +24,7 @@ constexpr KeyVariable key_variables[] = {{"MUSTER_ENCRYPT_KEY", "encrypt_key"},
 
 bool has_value(const char* name, const Environment& environment) {
     const char* const value = environment.variable(name);
-    return value != nullptr && *value != '\0';
+    return value != nullptr && !format::trim(value).empty();
 }
 
 // Returns true if the variable's value is what selects the keys.

@@ -84,6 +84,20 @@ TEST_CASE("key variables: the start is refused if the variable has become empty 
     CHECK(host.start().notes == notes);
 }
 
+TEST_CASE("key variables: white space does not replace the value that held the key") {
+    const auto [name, value] = GENERATE(
+        table<std::string, std::string>({{"MUSTER_ENCRYPT_KEY", test::key_of('a', 32).base64()},
+                                         {"MUSTER_KEYRING", "/ring"},
+                                         {"MUSTER_IDENTITY", "/identity"},
+                                         {"MUSTER_CONFIG", "/key.toml"}}));
+    Container host;
+    host.variables[name] = value;
+    host.start();
+    host.variables[name] = GENERATE(" ", "\r\n", "\t");
+    CAPTURE(name);
+    CHECK_FALSE(host.load().errors.empty());
+}
+
 TEST_CASE("key variables: a marker without a known name still refuses the start") {
     Container host;
     host.files["/data/key-variable"] = GENERATE("", "PATH");
