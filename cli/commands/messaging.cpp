@@ -5,10 +5,12 @@
 #include <set>
 
 #include "agent/platform/format/filter_warnings.h"
+#include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
 #include "agent/platform/format/utf8_regex.h"
 #include "cli/table.h"
 #include "swim/base/lookup.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -127,11 +129,25 @@ ExitStatus query_verdict(const api::QueryResponse& last) {
     return status;
 }
 
+// Returns a warning if `name` is written like a hook's filter, "PREFIX:NAME".
+std::string filter_prefix_warning(const std::string& name, const std::string& prefix,
+                                  const std::string& command) {
+    const std::size_t colon = name.find(':');
+    if (colon == std::string::npos || colon + 1 == name.size() ||
+        format::keyword(name.substr(0, colon)) != prefix) {
+        return {};
+    }
+    return "a hook with on = \"" + printable(name) + "\" does not run for this " + command +
+           ", because the prefix is not part of the name (for that hook, run `muster " + command +
+           " " + shell_argument(name.substr(colon + 1)) + "`)";
+}
+
 struct SendEvent final : Command {
     api::EventRequest request;
 
     void declare(FlagSet& flags) override {
-        flags.argument("NAME", request.name, "the event's name").required();
+        flags.argument("NAME", request.name, "the event's name").required().caution =
+            [](const std::string& name) { return filter_prefix_warning(name, "user", "event"); };
         flags.argument("PAYLOAD", request.payload, payload_help);
         flags.toggle("--coalesce", request.coalesce,
                      "let receivers keep only the last of a burst of events with this name");
@@ -153,7 +169,8 @@ struct SendQuery final : Command {
     bool require_all = false;
 
     void declare(FlagSet& flags) override {
-        flags.argument("NAME", request.name, "the query's name").required();
+        flags.argument("NAME", request.name, "the query's name").required().caution =
+            [](const std::string& name) { return filter_prefix_warning(name, "query", "query"); };
         flags.argument("PAYLOAD", request.payload, payload_help);
         flags
             .option("--member", "MEMBER", request.filter_nodes,

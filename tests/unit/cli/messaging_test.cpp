@@ -47,6 +47,35 @@ TEST_CASE("event: the text and the JSON show the Lamport time if it is known") {
     CHECK(sent_event_text("de\x1bploy", {.ltime = 17}) == "sent event de\\x1bploy (LTime 17)\n");
 }
 
+TEST_CASE("event: a name with a filter's prefix is sent unchanged, with a warning") {
+    const auto [name, suggestion] = GENERATE(table<std::string, std::string>({
+        {"user:deploy", "`muster event deploy`"},
+        {"USER:app:deploy", "`muster event app:deploy`"},
+        {"user:-$(id)", R"(`muster event -- $'-\x24\x28id\x29'`)"},
+        {"deploy", ""},
+        {"user", ""},
+        {"user:", ""},
+        {"users:sync", ""},
+        {"query:load", ""},
+    }));
+    Agent agent;
+    agent.backend.ltime = 17;
+    agent.start();
+    const Outcome sent = muster_at(agent, {"event", name});
+    CHECK(sent.status == ExitStatus::Done);
+    CHECK(sent.output == "sent event " + name + " (LTime 17)\n");
+    CHECK(sent.errors.empty() == suggestion.empty());
+    CHECK_THAT(sent.errors, Contains(suggestion));
+}
+
+TEST_CASE("query: a name with a filter's prefix gets a warning") {
+    Agent agent;
+    answer_all(agent, {ack("n1"), response("n1", "ok"), done()});
+    agent.start();
+    CHECK_THAT(muster_at(agent, {"query", "query:load"}).errors, Contains("`muster query load`"));
+    CHECK(muster_at(agent, {"query", "user:load"}).errors.empty());
+}
+
 TEST_CASE("event: the payload comes from an argument or standard input") {
     Agent agent;
     agent.backend.ltime = 17;
