@@ -473,14 +473,16 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
             change.kind == history::Kind::UnfencedLeader && change.seq < position_.next) {
             how = " without a saved position";
         }
-        exit_ = context_.fail(text + "; exiting (restart the watch" + how +
-                              " to retry this change, or see --on-failure)");
+        exit_ =
+            context_.fail(text + "; exiting (the watch retries this change when it is restarted" +
+                          how + "; see also --on-failure)");
         return false;
     }
     const Duration delay = hooks::retry_delay(std::max(failures, 1U), random_);
     text += "; retrying in " +
             format::duration_to_string(std::chrono::ceil<std::chrono::seconds>(delay));
-    if (outcome.started) {
+    // Without `skip`, the retries continue after the watch's restart, which a unit does by itself.
+    if (outcome.started && options_.on_failure == "skip") {
         text +=
             " (retry " + std::to_string(failures) + " of " + std::to_string(spec_.retries) + ")";
     }

@@ -256,8 +256,8 @@ TEST_CASE("watch: runs the command with a hook's variables for each event, until
     CHECK(watched.status == ExitStatus::Error);
     CHECK(watched.output.empty());
     CHECK(watched.errors ==
-          "muster: /bin/sh failed for change 45 (exit code 1) after 1 attempt; exiting (restart "
-          "the watch to retry this change, or see --on-failure)\n");
+          "muster: /bin/sh failed for change 45 (exit code 1) after 1 attempt; exiting (the watch "
+          "retries this change when it is restarted; see also --on-failure)\n");
     const Lines record = lines_of(folder / "record");
     REQUIRE(record.size() == 45);
     for (std::size_t i = 0; i < record.size(); ++i) {
@@ -285,11 +285,25 @@ TEST_CASE("watch: retries a failed command with the same key") {
         Lines{"watch", "--cursor", folder / "c", "--name", "page", "--from=2", "--retries=1"} +
             recording_command(folder / "record", "$MUSTER_KEY $MUSTER_ATTEMPT", "2"));
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(watched.errors, Contains("(exit code 1); retrying in ") &&
-                                   Contains("s (retry 1 of 1)\n") &&
+    CHECK_THAT(watched.errors, Contains("(exit code 1); retrying in ") && !Contains("retry 1 of") &&
                                    Contains("(exit code 1) after 2 attempts; exiting"));
     CHECK(lines_of(folder / "record") == Lines{"j1:page:2 1", "j1:page:2 2"});
     CHECK((*read_cursor(folder / "c"))->seq == 1);
+}
+
+TEST_CASE("watch: counts the retries of an event that it will skip") {
+    Agent agent;
+    Journal journal(agent);
+    journal.newest = 1;
+    agent.start();
+    const TempDir folder;
+    // The command removes the cursor's folder, which makes the watch exit after this event.
+    std::filesystem::create_directory(folder / "state");
+    const Outcome watched = muster_at(agent, {"watch", "--cursor", folder / "state/c", "--from=1",
+                                              "--retries=1", "--on-failure=skip", "--", "/bin/sh",
+                                              "-c", "rm -rf " + folder / "state" + "; false"});
+    CHECK_THAT(watched.errors,
+               Contains("s (retry 1 of 1)\n") && Contains("after 2 attempts; skipping it"));
 }
 
 TEST_CASE("watch: --on-failure skip continues after the last retry") {
@@ -326,10 +340,9 @@ TEST_CASE("watch: the command gets the member list and a distinct key for a gap"
                 folder / "record",
                 "$MUSTER_KEY $MUSTER_EVENT ${MUSTER_LOST-} $(cut -f1,3 | tr '\\t\\n' '  ')", "13"));
     CHECK(watched.status == ExitStatus::Error);
-    CHECK_THAT(
-        watched.errors,
-        StartsWith("muster: changes 7 to 12 are no longer in the journal\n") &&
-            Contains("restart the watch with --from 13 to retry this change, or see --on-failure"));
+    CHECK_THAT(watched.errors,
+               StartsWith("muster: changes 7 to 12 are no longer in the journal\n") &&
+                   Contains("retries this change when it is restarted with --from 13;"));
     CHECK(lines_of(folder / "record") ==
           Lines{"j1:watch:12 resync 6 n1 web n2 db ", "j1:watch:13 user  "});
 }
