@@ -206,6 +206,8 @@ struct HooksTest final : Command {
         const ExitStatus status =
             context.print(context.json() ? api::json_object(write) : hook_test_text(*test),
                           ok ? ExitStatus::Done : ExitStatus::No);
+        if (!test->warning.empty())
+            context.warn("warning: " + test->warning);
         if (!ok && !context.json()) {
             context.warn("hook " + hook + " failed: " + test->why +
                          hooks::failure_advice(test->output));
@@ -353,7 +355,8 @@ void add_hook_commands(CommandTable& table) {
          "this host, with its real address and tags, so a hook that removes or fences a failed "
          "member acts on this host. To prevent that, let the hook check for MUSTER_CAUSE=test.\n\n"
          "Prints the hook's output. Exits with code 4 if the hook fails. A test ignores the hook's "
-         "filters and times out after at most a minute. If a command works in your shell but fails "
+         "filters, but warns if they match no member that the agent lists. It times out after at "
+         "most a minute. If a command works in your shell but fails "
          "here, the likely cause is the sandbox of musterd.service.\n\n"
          R"(JSON: {"hook":"page", "ok":false, "status":3, "why":"...", "output":"..."})"});
 }

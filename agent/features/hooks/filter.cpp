@@ -7,7 +7,6 @@
 
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/features/history/member_rows.h"
-#include "agent/features/history/member_snapshot.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/utf8_regex.h"
 
@@ -128,6 +127,25 @@ bool Filter::matches_name(BytesView member) const {
 
 bool Filter::matches_tags(BytesView encoded) const {
     return expressions_->matches_tags(encoded);
+}
+
+std::string unmatched_filter_warning(const Spec& spec, const Filter& filter,
+                                     const history::MemberSnapshot& members) {
+    std::vector<std::string> keys;
+    if (!spec.member.empty())
+        keys.emplace_back("`member`");
+    if (!spec.tags.empty())
+        keys.emplace_back("`tags`");
+    if (spec.whose != Spec::Whose::Anybody)
+        keys.emplace_back("`whose`");
+    const auto is_selected = [&](const auto& member) {
+        return filter.matches_name(member.first) && filter.matches_tags(member.second.tags);
+    };
+    if (keys.empty() || std::any_of(members.begin(), members.end(), is_selected))
+        return {};
+    return "no member that this agent lists matches the hook's " + format::join(keys, " and ") +
+           ", so real events about these members do not run it (a test ignores the filters; "
+           "compare them with `muster members`)";
 }
 
 history::HookRoute route_of(const Spec& spec, const Filter& filter) {

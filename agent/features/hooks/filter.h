@@ -10,6 +10,7 @@
 
 #include <memory>
 
+#include "agent/features/history/member_snapshot.h"
 #include "agent/features/history/outbox.h"
 #include "agent/features/hooks/spec.h"
 #include "swim/base/result.h"
@@ -37,6 +38,11 @@ private:
     explicit Filter(std::shared_ptr<const Expressions> expressions);
     std::shared_ptr<const Expressions> expressions_;
 };
+
+// Returns a warning if the member filters of `spec` select none of `members`, or else an empty
+// string.
+std::string unmatched_filter_warning(const Spec& spec, const Filter& filter,
+                                     const history::MemberSnapshot& members);
 
 history::HookRoute route_of(const Spec& spec, const Filter& filter);
 

@@ -36,8 +36,9 @@ namespace muster::hooks {
 // The result of `muster hooks test`.
 struct HookTest {
     int status = 0;
-    std::string why;  // empty on success
-    Bytes output;     // the tail of the output
+    std::string why;           // empty on success
+    Bytes output;              // the tail of the output
+    std::string warning = {};  // see unmatched_filter_warning()
 };
 
 // Returns whether `only` allows a run right now. Used for queries, which cannot wait for a leader.

@@ -160,3 +160,20 @@ TEST_CASE("Filter: a Serf event handler gets only the internal events that it na
     CHECK(receives("*,user:muster:new-leader", true, "muster:new-leader"));
     CHECK(receives("user", false, "muster:new-leader"));
 }
+
+TEST_CASE("Filter: warns only if no single member matches all member filters") {
+    history::MemberSnapshot members;
+    members["self"].tags = *cluster::encode_tags({{"role", "web"}});
+    members["db-1"].state = history::MemberState::Failed;
+    Spec hook = spec("member-failed");
+    const auto warning = [&] { return unmatched_filter_warning(hook, filter(hook), members); };
+    CHECK(warning().empty());
+    hook.member = "db-.*";
+    CHECK(warning().empty());
+    hook.tags = {{"role", "web|db"}};
+    CHECK_THAT(warning(), Catch::Contains("the hook's `member` and `tags`,"));
+    hook.member.clear();
+    CHECK(warning().empty());
+    hook.whose = Spec::Whose::Others;
+    CHECK_THAT(warning(), Catch::Contains("the hook's `tags` and `whose`,"));
+}

@@ -670,9 +670,11 @@ void Dispatcher::test(const std::string& name,
     const Spec& spec = *found->second.spec;
     const Caller caller = deps_.caller();
     const Duration timeout = std::min(spec.timeout, max_test_timeout);
-    const auto on_done = [done, timeout, spec](const process::ProcessPool::Completion& result) {
+    const std::string warning =
+        unmatched_filter_warning(spec, found->second.filter, deps_.members());
+    const auto on_done = [=](const process::ProcessPool::Completion& result) {
         done(HookTest{result.end.status, failure_reason(result, timeout),
-                      hide_secrets(spec, result.end.output)});
+                      hide_secrets(spec, result.end.output), warning});
     };
     if (auto outcome = run(spec, make_test_invocation(spec, caller), timeout, on_done); !outcome)
         done(Error{"hook " + name + " cannot be started: " + outcome.error().text});

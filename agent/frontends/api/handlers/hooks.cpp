@@ -138,7 +138,8 @@ void test_hook(HookBackend& backend, const HookTestRequest& request,
     if (!require_hook(backend, request.hook, call))
         return;
     backend.test_hook(request.hook, call.then([call](const Result<hooks::HookTest>& test) {
-        test ? call.reply({test->status, test->why, test->output}) : call.fail(test.error());
+        test ? call.reply({test->status, test->why, test->output, test->warning})
+             : call.fail(test.error());
     }));
 }
 

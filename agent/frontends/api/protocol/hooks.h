@@ -162,9 +162,13 @@ struct HookTestReply {
     std::int64_t status = 0;
     Bytes why = {};  // empty on success
     Bytes output = {};
+    Bytes warning = {};  // set if the hook's filters match no member
 
     Fields fields() {
-        return {{"Status", status}, {"Why", why}, {"Output", output, Field::Payload}};
+        return {{"Status", status},
+                {"Why", why},
+                {"Output", output, Field::Payload},
+                {"Warning", warning, Field::ExtendedOnly | Field::OmitIfEmpty}};
     }
 };
 
