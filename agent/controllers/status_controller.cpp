@@ -154,7 +154,7 @@ std::vector<std::string> StatusController::key_warnings() const {
     if (!seal.has_keys()) {
         all.emplace_back(
             "gossip is not encrypted: anyone on this network can read it and join the cluster (see "
-            "--keyring)");
+            "`muster init` or --keyring)");
         return all;
     }
     if (!seal.encrypts())
@@ -292,6 +292,11 @@ std::vector<std::string> StatusController::notes(api::Audience audience) const {
     diagnose(member_facts(), report);
     if (const auto note = encryption_note())
         report.notes.emplace_back(*note);
+    if (agent_.allows_unencrypted && agent_.seal.encrypts() && agent_.seal.requires_encryption()) {
+        report.notes.emplace_back(
+            "allow_unencrypted is set although gossip is encrypted, so this agent could start "
+            "without encryption if its key is lost: delete that setting, and restart musterd");
+    }
     if (agent_.driver.leader().voters.size() == 2) {
         report.notes.emplace_back(
             "there are two voters, so the loss of either stops the leader and the locks: add a "

@@ -101,3 +101,33 @@ def hooks_run_after_a_restart_with_a_long_history_and_no_temporary_folder(run):
     wait_until(ran.exists, 30, lambda: f"the hook: {agent.cli('doctor').stdout}")
     check("SQLITE_TMPDIR" not in ran.read_text(), "the hook inherits the agent's folder")
     check_equal([path.name for path in data_of(agent).glob("etilqs*")], [], "temporary files that remain")
+
+
+@case(needs="muster")
+def doctor_says_to_delete_allow_unencrypted_once_encryption_is_complete(run):
+    cluster, allowed = run.cluster(), "allow_unencrypted = true\n"
+    for config, is_noted in ((allowed + KEY, True), (KEY, False), (allowed, False),
+                             (allowed + KEY + "[swim]\nverify_incoming = false\n", False),
+                             (allowed + KEY + "[swim]\nverify_outgoing = false\n", False)):
+        agent = cluster.add("muster", config=config, rpc=False)
+        check("not encrypted" not in first_status(start_under_manager(run, agent)), f"the status with {config!r}")
+        for options in ((), ("--all",)):
+            report = succeeds(agent, "doctor", *options).stdout
+            check_equal("allow_unencrypted is set" in report, is_noted, f"doctor with {config!r}: {report}")
+        agent.kill()
+
+
+@case(needs="muster")
+def the_test_of_a_hook_warns_while_its_filters_match_no_member(run):
+    cluster = run.cluster()
+    config = hook("page", "member-failed", shell="echo paged", tags={"role": "web"})
+    agent = cluster.add("muster", config=config, rpc=False).start()
+    for options, output in (((), "paged\n"),
+                            (("--json",), '{"hook":"page","ok":true,"status":0,"why":null,"output":"paged\\n"}\n')):
+        done = succeeds(agent, "hooks", "test", "page", *options)
+        check_equal(done.stdout, output, "the output")
+        check("no member that this agent lists matches the hook's `tags`" in done.stderr, done.stderr)
+    check("page" not in succeeds(agent, "doctor").stdout, "doctor names the hook")
+    cluster.add("muster", tags={"role": "web"}, rpc=False).start(agent)
+    succeeds(agent, "wait", "--members=2", "--timeout=30s")
+    check_equal(succeeds(agent, "hooks", "test", "page").stderr, "", "the warnings once a member matches")
