@@ -113,8 +113,9 @@ void StreamDecoder::State::parse_type() {
         case MessageType::Encrypt:
             if (!inside_compression) {
                 fail(RejectReason::Decrypt,
-                     "the peer encrypts its streams, and this agent has no key (give it the "
-                     "cluster's keyring)",
+                     "the peer encrypts its streams, and this agent has no key (invite and enrol "
+                     "this host or, in a cluster without invitations, give it the cluster's "
+                     "keyring)",
                      /*outer=*/true);
                 return;
             }

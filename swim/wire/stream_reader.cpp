@@ -58,10 +58,11 @@ StreamReader::Progress StreamReader::parse_type(Seal& seal) {
         return parse_frame(seal);
     }
     if (seal.requires_encryption()) {
-        return fail(RejectReason::Decrypt,
-                    "the stream is not encrypted, but this agent requires encryption (give the "
-                    "peer the cluster's keyring)",
-                    /*outer=*/true);
+        return fail(
+            RejectReason::Decrypt,
+            "the stream is not encrypted, but this agent requires encryption (invite and "
+            "enrol the peer or, in a cluster without invitations, give it the cluster's keyring)",
+            /*outer=*/true);
     }
     layer_ = Layer::Content;
     const Bytes message = std::move(buffer_);

@@ -34,7 +34,7 @@ void check_connectivity(const Facts& facts, Report& out) {
         "check for a network partition (run muster reachability here and on another host); "
         "run muster join ADDRESS if all hosts have new addresses; run muster " +
         removal +
-        " NAME for members that are gone permanently, but look at "
+        " for each member that is gone permanently, but look at "
         "muster services first, because instances that still accept connections get traffic "
         "until then";
     if (facts.missing_since) {
@@ -90,7 +90,8 @@ void check_seeds(const Facts& facts, Report& out) {
     for (const std::string& seed : facts.unreachable_seeds) {
         out.add({prefix + "a seed could not be joined", seed,
                  "check that an agent is running there, that its port is open for UDP and TCP, "
-                 "and that both agents have the same keys and label; the join is retried"});
+                 "and that both agents have the same keys and label, or were invited to the same "
+                 "cluster; the join is retried"});
     }
     for (const Error& seed : facts.declined_seeds) {
         const bool has_refused = seed.code == ErrorCode::JoinRefused;
@@ -352,7 +353,8 @@ void check_keys(const Facts& facts, Report& out) {
                  ? "the sender was evicted, is not enrolled or has just caught up (see muster "
                    "hosts); stop the agent on an evicted host, or invite and enrol it"
                  : "compare the keys on both hosts (muster keys status, or the keyring files), and "
-                   "check that the sender encrypts"});
+                   "check that the sender encrypts; if the sender's cluster uses invitations, "
+                   "invite and enrol this host instead"});
     }
     for (const std::string& warning : facts.key_warnings)
         out.warn(Rank::Keys, warning);

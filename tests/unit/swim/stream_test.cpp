@@ -188,8 +188,8 @@ TEST_CASE("StreamDecoder: rejects an invalid message type at the first byte") {
 
 TEST_CASE("StreamDecoder: an encrypted stream fails at once with an error for the peer") {
     CHECK(outcome(vector_bytes("stream/push_pull_join_encrypted_v1").substr(0, 1)) ==
-          "outer decrypt: the peer encrypts its streams, and this agent has no key (give it the "
-          "cluster's keyring)");
+          "outer decrypt: the peer encrypts its streams, and this agent has no key (invite and "
+          "enrol this host or, in a cluster without invitations, give it the cluster's keyring)");
 }
 
 TEST_CASE("StreamDecoder: invalid compressed data fails with an error for the peer") {
