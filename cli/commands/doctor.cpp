@@ -15,6 +15,7 @@
 #include "cli/member_option.h"
 #include "cli/table.h"
 #include "swim/base/lookup.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -119,30 +120,41 @@ std::string to_json(const ClusterFindings& all) {
     return api::to_json(all);
 }
 
+// A failed host has its remedy in the table, so the note has one only for the other hosts.
+std::string absent_note(const ClusterFindings& all) {
+    std::vector<Bytes> others;
+    for (const api::AbsentHost& host : all.absent)
+        if (host.status != "failed")
+            others.push_back(host.name);
+    return api::absent_hosts_text(all.absent) +
+           (others.empty() ? "" : "; " + api::absent_hosts_remedy(others));
+}
+
 // Prints each note once, with the members that have it.
 std::string cluster_notes_text(const ClusterFindings& all) {
     std::map<std::string, std::vector<Bytes>> members;
     for (const MemberFindings& each : all.members)
         for (const std::string& note : each.notes)
             members[note].push_back(each.member);
-    std::string text;
-    if (!all.absent.empty())
-        text = "note: " + printable(api::absent_hosts_note(all.absent)) + "\n";
+    std::string text = all.absent.empty() ? "" : "note: " + printable(absent_note(all)) + "\n";
     for (const auto& [note, names] : members)
         text += "note from " + printable(name_list(names)) + ": " + printable(note) + "\n";
     return text;
 }
 
-bool is_failed_host(const Bytes& name, const ClusterFindings& all) {
-    return std::any_of(all.absent.begin(), all.absent.end(), [&](const api::AbsentHost& host) {
-        return host.name == name && host.status == "failed";
-    });
+// Returns the remedy for an invited host that has failed, or an empty string for any other member.
+std::string failed_host_remedy(const Bytes& name, const ClusterFindings& all) {
+    const auto host = std::find_if(all.absent.begin(), all.absent.end(),
+                                   [&](const api::AbsentHost& each) { return each.name == name; });
+    if (host == all.absent.end() || host->status != "failed")
+        return {};
+    if (host->since_ns)
+        return api::absent_hosts_remedy({name});
+    // No member saw it fail. When all hosts shut down, none receives the leave of the last one.
+    return "start it, or run muster force-leave " + shell_argument(name) +
+           " if it is off on purpose; after a shutdown of all hosts, the one that stopped last "
+           "counts as failed until it returns";
 }
-
-// When all hosts shut down, no member is left to receive the leave of the last one.
-constexpr char failed_host_remedy[] =
-    "start it, or run muster force-leave NAME if it is off on purpose; after a shutdown of all "
-    "hosts, the one that stopped last counts as failed until it returns";
 
 // The summary counts findings and not the members that report them, because a healthy member also
 // reports the cluster's problems, such as a missing voter.
@@ -172,8 +184,8 @@ std::string cluster_findings_text(const ClusterFindings& all) {
         add(each.member, each.findings);
         if (!each.answered) {
             rows.push_back({printable(each.member), "no answer: " + printable(each.error)});
-            if (is_failed_host(each.member, all))
-                rows.push_back({"", remedy_label("") + failed_host_remedy});
+            if (const std::string remedy = failed_host_remedy(each.member, all); !remedy.empty())
+                rows.push_back({"", remedy_label("") + printable(remedy)});
             silent.push_back(each.member);
         }
     }

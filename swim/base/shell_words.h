@@ -36,6 +36,13 @@ inline std::string shell_argument(BytesView name, const std::string& options = {
     return shell_word(name) + (options.empty() ? "" : " ") + options;
 }
 
+// Returns the argument of a command that is suggested for each of `names`: the name if there is
+// only one, or else the placeholder NAME.
+template <class Names>
+std::string shell_argument_for(const Names& names) {
+    return names.size() == 1 ? shell_argument(*names.begin()) : "NAME";
+}
+
 // Returns an option with its value, such as "--member web-1".
 inline std::string shell_option(std::string_view option, BytesView value) {
     return std::string(option) + (value.starts_with('-') ? "=" : " ") + shell_word(value);

@@ -45,7 +45,8 @@ def check_remedy_for_last_host(run, is_reaped):
     wait_for_members([first.start(), second.start()])
     if is_reaped:
         wait_for_reap(last, first, second)
-    doctor_with(first, "muster force-leave NAME if it is off on purpose", "--all")
+    text = doctor_with(first, f"muster force-leave {last.name} if it is off on purpose", "--all").stdout
+    check("evict" not in text, f"a second remedy: {text}")
     succeeds(first, "force-leave", last.name)
     for agent in first, second:
         wait_for_note(agent, f"absent invited hosts: {last.name}", "--all")

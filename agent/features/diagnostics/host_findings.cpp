@@ -70,14 +70,15 @@ void diagnose(const HostFacts& facts, Report& out) {
     if (const std::vector<Bytes> names = unlisted_members(facts.hosts); !names.empty()) {
         out.add({"members are not in the host list: " + host_names(names),
                  "they have only the shared key, so the next key change cuts them off",
-                 "enrol each with muster invite NAME and muster enrol; if one does not belong "
-                 "here, run muster keys rotate"});
+                 "enrol each with muster invite " + shell_argument_for(names) +
+                     " and muster enrol; if one does not belong "
+                     "here, run muster keys rotate"});
     }
     if (const std::vector<Bytes> names = hosts_without_key(facts.hosts); !names.empty()) {
-        out.add(
-            {"hosts lack the current key: " + host_names(names),
-             "they have been unreachable since the key was changed, and accept the old one",
-             "they catch up when they return; remove one that will not with muster evict NAME"});
+        out.add({"hosts lack the current key: " + host_names(names),
+                 "they have been unreachable since the key was changed, and accept the old one",
+                 "they catch up when they return; remove one that will not with muster evict " +
+                     shell_argument_for(names)});
     }
     if (!facts.store_error.empty()) {
         out.add({"this agent cannot store the host list", facts.store_error,

@@ -2,6 +2,7 @@
 
 #include "agent/core/ring/member_set.h"
 #include "agent/features/diagnostics/host_findings.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::diagnostics {
 namespace {
@@ -16,8 +17,8 @@ void note_failed_members(const MemberFacts& facts, Report& out) {
     for (const api::AbsentHost& host : facts.absent)
         others.erase(host.name);
     if (!others.empty()) {
-        out.notes.push_back("failed members: " + sorted_names(others) +
-                            " (see `muster explain NAME`)");
+        out.notes.push_back("failed members: " + sorted_names(others) + " (see `muster explain " +
+                            shell_argument_for(others) + "`)");
     }
 }
 

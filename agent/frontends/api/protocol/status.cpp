@@ -5,6 +5,7 @@
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/timestamp.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::api {
 
@@ -102,7 +103,7 @@ std::string to_json(const StatsReply& reply) {
     });
 }
 
-std::string absent_hosts_note(std::vector<AbsentHost> hosts) {
+std::string absent_hosts_text(std::vector<AbsentHost> hosts) {
     constexpr std::size_t max_named = 10;
     std::stable_partition(hosts.begin(), hosts.end(),
                           [](const AbsentHost& host) { return host.status == "failed"; });
@@ -111,8 +112,20 @@ std::string absent_hosts_note(std::vector<AbsentHost> hosts) {
                                    format::to_rfc3339(*host.since_ns) + ")"
                              : host.name;
     };
-    return std::string(absent_hosts_prefix) + format::join_first(hosts, max_named, describe) +
-           "; start musterd there, or run muster evict NAME if a host is gone permanently";
+    return std::string(absent_hosts_prefix) + format::join_first(hosts, max_named, describe);
+}
+
+std::string absent_hosts_remedy(const std::vector<Bytes>& names) {
+    return "start musterd there, or run muster evict " + shell_argument_for(names) +
+           (names.size() == 1 ? " if that host" : " for each host that") + " is gone permanently";
+}
+
+std::string absent_hosts_note(const std::vector<AbsentHost>& hosts) {
+    std::vector<Bytes> names;
+    names.reserve(hosts.size());
+    for (const AbsentHost& host : hosts)
+        names.push_back(host.name);
+    return absent_hosts_text(hosts) + "; " + absent_hosts_remedy(names);
 }
 
 std::vector<std::string> shown_notes(const DoctorReply& reply) {

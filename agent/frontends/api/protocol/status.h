@@ -71,7 +71,10 @@ struct AbsentHost {
 // `muster doctor --all` recognises the note of any version by this prefix, so it must not change.
 inline constexpr std::string_view absent_hosts_prefix = "absent invited hosts: ";
 // Names the first ten hosts, beginning with the failed ones. REQUIRES: `hosts` is not empty.
-std::string absent_hosts_note(std::vector<AbsentHost> hosts);
+std::string absent_hosts_text(std::vector<AbsentHost> hosts);
+std::string absent_hosts_remedy(const std::vector<Bytes>& names);
+// Returns the text and the remedy for all of `hosts`.
+std::string absent_hosts_note(const std::vector<AbsentHost>& hosts);
 
 struct DoctorReply {
     std::vector<Finding> findings = {};
