@@ -27,7 +27,10 @@ std::vector<Bytes> unreachable_voters(const election::LeaderStatus& status, cons
     std::vector<Bytes> names;
     for (const election::LeaderStatus::VoterStatus& voter : status.voters) {
         const std::optional<MemberView> member = node.member(voter.name);
-        if (!voter.reachable && (observes || !member || member->status != cluster::Status::Alive))
+        // The election counts a voter that has left as reachable until its promise ends.
+        const bool is_reachable =
+            voter.reachable && !(member && member->status == cluster::Status::Left);
+        if (!is_reachable && (observes || !member || member->status != cluster::Status::Alive))
             names.push_back(voter.name);
     }
     return names;

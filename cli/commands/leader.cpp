@@ -426,8 +426,9 @@ struct VotersRecover final : Command {
             const Result<api::LeaderReply> reply = context.request(commands::leader);
             if (reply && !context.json()) {
                 context.warn(
-                    "if the omitted voters are still running, their leader can act until each "
-                    "resource has seen a fencing token of the new leader");
+                    "keep the omitted voters off the network until you have erased their votes, or "
+                    "they can elect a second leader and grant locks that are held (see \"Add "
+                    "voters after a recovery\" in docs/maintain.md)");
             }
             return show_voters(context, reply);
         };
@@ -458,6 +459,14 @@ struct VotersAnnex final : Command {
 };
 
 }  // namespace
+
+bool is_reachable(const api::LeaderReply::Voter& voter, const api::MembersReply& list) {
+    const auto has_departed = [&](const api::MemberInfo& each) {
+        return each.name == voter.name && (each.status == api::MemberStatus::Leaving ||
+                                           each.status == api::MemberStatus::Left);
+    };
+    return voter.reachable && std::none_of(list.members.begin(), list.members.end(), has_departed);
+}
 
 void add_leader_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Leader;
@@ -547,8 +556,10 @@ void add_leader_commands(CommandTable& table) {
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",
-         "Use this only if the other voters are permanently lost. If they are still "
-         "running, two leaders can act at once. All survivors must be running and have no "
+         "Use this only if the other voters are permanently lost. If they still run, or return "
+         "later, they can elect a second leader and grant locks that are held. Keep them off the "
+         "network until you have erased their votes, as maintain.md in the manual describes. All "
+         "survivors must be running and have no "
          "leader."});
 }
 

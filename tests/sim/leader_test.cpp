@@ -292,6 +292,33 @@ TEST_CASE("Leader: voters are added, and a spare replaces one that is permanentl
     CHECK_FALSE(sim.node(other).election()->is_voter());
 }
 
+TEST_CASE("Leader: the removal of a voter does not count on another that has just left") {
+    const bool removes_left_voter = GENERATE(true, false);
+    for (const std::uint64_t seed : seeds(5)) {
+        Options options = musterds();
+        options.node.election->config.timing = election::steady_timing;
+        Sim sim{seed, options};
+        Election election(sim, 3, 3);
+        election.elect();
+        sim.run_for(30s);
+        const HostId leader = election.elect();
+        const Hosts others = but(election.voters(), leader);
+        sim.leave(others[0]);
+        REQUIRE(sim.run_until([&] { return !sim.running(others[0]); }, 30s));
+        REQUIRE(election.view(leader).reachable == 3);
+        const std::size_t tenures = election.tenures();
+        const Reply reply = election.ask(
+            leader, election::ChangeVoters{election::ChangeVoters::Action::Remove,
+                                           sim.name(others[removes_left_voter ? 0 : 1])});
+        sim.run_for(30s);
+        INFO(reply.error);
+        CHECK(reply.error.empty() == removes_left_voter);
+        CHECK(election.leader() == leader);
+        CHECK(election.tenures() == tenures);
+        CHECK(election.view(leader).voters.size() == (removes_left_voter ? 2U : 3U));
+    }
+}
+
 TEST_CASE("Leader: a spare that missed its own prune still replaces a lost voter") {
     Sim sim{5, musterds()};
     Election election(sim, 3, 3);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/frontends/api/protocol/leader.h"
+#include "cli/commands/leader.h"
 #include "cli/table.h"
 #include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
@@ -260,10 +261,15 @@ ExitStatus KeyChange::run(const Context& context, Client& client) const {
                                        [this](const auto& each) { return each.name == evicted; });
     // An agent without an election has no voters to warn about.
     const Result<api::Outcome<api::LeaderReply>> election = client.exchange(commands::leader);
+    api::LeaderReply voters = election ? election->reply : api::LeaderReply();
+    for (api::LeaderReply::Voter& voter : voters.voters) {
+        if (voter.reachable && !is_reachable(voter, *members)) {
+            voter.reachable = false;
+            --voters.reachable;
+        }
+    }
     const Result<ExitStatus> status =
-        KeyChangeRun(*this, context, *admin, election ? election->reply : api::LeaderReply(),
-                     is_member)
-            .run();
+        KeyChangeRun(*this, context, *admin, std::move(voters), is_member).run();
     return status ? *status : context.fail(status.error());
 }
 
