@@ -9,6 +9,7 @@
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
+#include "cli/commands/leader.h"
 #include "cli/commands/services/errors.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"
@@ -78,13 +79,15 @@ Result<std::string> missing_instances(Client& client, const ServiceCondition& co
     return Error{service_error_text(list.error()), list.error().code};
 }
 
-// The election counts a voter as reachable for a lease after its last response, even if it has
-// left.
-bool is_departing(const api::MembersReply& list, const Bytes& name) {
-    return std::any_of(list.members.begin(), list.members.end(), [&](const api::MemberInfo& each) {
-        return each.name == name && (each.status == api::MemberStatus::Leaving ||
-                                     each.status == api::MemberStatus::Left);
-    });
+// Returns true if the agent's member list may differ from `list`. It asks only for the index,
+// because a large list is expensive to decode. A Serf agent has no index.
+Result<bool> is_outdated(Client& client, const api::MembersReply& list) {
+    if (!list.index)
+        return true;
+    const Result<api::MembersReply> empty = client.members({.status = "none"});
+    if (!empty)
+        return empty.error();
+    return empty->index != list.index;
 }
 
 struct WaitForCluster final : Command {
@@ -175,9 +178,9 @@ struct WaitForCluster final : Command {
         // Subscribe before the first check, so that no change is missed in between.
         if (const auto stream = subscribe_to_changes(client); !stream)
             return stream.error();
+        bool is_last = Clock::now() >= deadline;
+        Result<api::MembersReply> list = client.members();
         for (;;) {
-            const bool is_last = Clock::now() >= deadline;
-            const Result<api::MembersReply> list = client.members();
             if (!list)
                 return list.error();
             const Result<api::LeaderReply> election =
@@ -198,8 +201,14 @@ struct WaitForCluster final : Command {
             if (missing.empty() || is_last)
                 return {};
             const Clock::time_point next = Clock::now() + wait_poll_interval;
-            if (const auto changed = wait_for_change(client, std::min(next, deadline)); !changed)
+            Result<bool> changed = wait_for_change(client, std::min(next, deadline));
+            is_last = Clock::now() >= deadline;
+            if (changed && !*changed)
+                changed = is_outdated(client, *list);
+            if (!changed)
                 return changed.error();
+            if (*changed)
+                list = client.members();
         }
     }
 
@@ -257,7 +266,7 @@ std::string WaitConditions::unmet(const api::MembersReply& list,
             std::to_string(*voters) + " voters");
     }
     for (const api::LeaderReply::Voter& voter : election.voters)
-        if (voters && (!voter.reachable || is_departing(list, voter.name)))
+        if (voters && !is_reachable(voter, list))
             add("voter " + format::printable(voter.name) + " is not reachable");
     return text;
 }

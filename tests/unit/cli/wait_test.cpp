@@ -143,6 +143,24 @@ TEST_CASE("wait: an event triggers another check") {
     CHECK_THAT(outcome.output, StartsWith("reached after "));
 }
 
+TEST_CASE("wait: fetches the member list again only if its index has changed") {
+    Agent agent;
+    const bool index_rises = GENERATE(true, false);
+    // No event reports this change, as for a member that has stopped leaving.
+    agent.backend.on_list = [&, first = true]() mutable {
+        if (!std::exchange(first, false))
+            return;
+        agent.later([&] {
+            agent.backend.table[1].status = cluster::Status::Leaving;
+            agent.backend.view_index += index_rises ? 1 : 0;
+        });
+    };
+    agent.start();
+    const Outcome outcome = muster_at(
+        agent, {"wait", "--member=n2=leaving", index_rises ? "--timeout=1h" : "--timeout=600ms"});
+    CHECK(outcome.status == (index_rises ? ExitStatus::Done : ExitStatus::NotReached));
+}
+
 TEST_CASE("wait: a timeout reports the unmet condition") {
     Agent agent;
     agent.start();
