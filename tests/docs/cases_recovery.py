@@ -20,7 +20,7 @@ def take_down(hosts, name, status):
 
 def follow(hosts, name, text):
     """Pastes a block that must succeed. The command after `| ssh HOST` runs on that host."""
-    if remote := re.fullmatch(r"(.*) \| ssh (\w+) '(.*)'\n", text):
+    if remote := re.fullmatch(r"(.*) \| ssh (\w+) '(.*)'\n", text, re.DOTALL):
         hosts.must(name, f"{remote[1]} > /mnt/piped")
         name, text = remote[2], f"({remote[3]}) < /mnt/piped"
     status, output = paste(hosts, name, text)
