@@ -189,11 +189,9 @@ std::vector<Option> with_check_options(const char* section, std::vector<Option> 
          "check",
          {Text},
          "`tcp` connects to the instance. `http` and `https` (which runs curl) expect a 2xx "
-         "status. `command` expects exit code "
-         "0. `ttl` expects regular calls of `muster service pass`. `attached` passes while `muster "
-         "service run` is attached. `none` always passes. Default: `tcp`, unless there are "
-         "`[[provide.checks]]` tables. Each of those adds a check, up to 8 in all. It takes this "
-         "key, the following ones and an `id`, which defaults to the kind."},
+         "status. `command` expects exit code 0. `ttl` expects regular calls of `muster service "
+         "pass`. `attached` passes while `muster service run` is attached. `none` always passes. "
+         "Default: `tcp`, or `none` for an instance that has `[[provide.checks]]` tables."},
         {section,
          "check_address",
          {Text},
@@ -209,7 +207,8 @@ std::vector<Option> with_check_options(const char* section, std::vector<Option> 
         {section,
          "headers",
          {.kind = Pairs, .keeps_commas = true, .is_secret = true},
-         "A table of request headers, such as `Host`, of at most 8 KiB. Their values are hidden."},
+         "A table of request headers, such as `Host`, of at most 8 KiB. `muster config` hides "
+         "their values."},
         {section,
          "follow_redirects",
          {Switch},
@@ -236,7 +235,8 @@ std::vector<Option> with_check_options(const char* section, std::vector<Option> 
         {section,
          "environment",
          {.kind = Pairs, .keeps_commas = true, .is_secret = true},
-         "For `command`, a table of extra environment variables. Their values are hidden."},
+         "For `command`, a table of extra environment variables. `muster config` hides their "
+         "values."},
         {section,
          "interval",
          {Time},

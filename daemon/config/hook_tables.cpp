@@ -259,23 +259,23 @@ const std::vector<Option>& hook_options() {
          "only",
          {Text},
          "Where the hook runs. With `always`, it runs on every agent that has it. With `leader`, "
-         "it runs on the leader, or on a standby if the leader cannot run it or has missed the "
-         "event; see hooks.md. With `quorum`, an agent skips the event unless it reaches a "
-         "majority of the voters, so the hook never runs without voters. With `majority`, an agent "
-         "skips it unless at least half of the known members are alive. `leader` is rejected with "
-         "the election mode `off`, or with a `batch` or `debounce` of a minute or more. `quorum` "
-         "is rejected with the modes `view` and `off`. Default: `always`."},
+         "it normally runs only on the leader; see hooks.md. With `quorum`, an agent skips the "
+         "event unless it reaches a majority of the voters, so the hook needs voters. With "
+         "`majority`, an agent skips it unless at least half of the known members are alive. "
+         "`leader` is rejected with the election mode `off`, or with a `batch` or `debounce` of a "
+         "minute or more. `quorum` is rejected with the modes `view` and `off`. Default: "
+         "`always`."},
         {"hook",
          "timeout",
          {Time},
-         "Time after which the command is killed and counts as failed, 1ms to 24h. Default: "
+         "Time after which the command is stopped and counts as failed, 1ms to 24h. Default: "
          "`60s`."},
         {"hook", "retries", {Number}, "Retries after a failed attempt, 0 to 100. Default: `5`."},
         {"hook",
          "concurrency",
          {Number},
-         "Calls that may run at once, 1 to 64. Calls for the same member always run in order. "
-         "Default: `1`."},
+         "Calls that may run at once, 1 to 64. Calls for the same member run in order. Default: "
+         "`1`."},
         {"hook", "queue", {Number}, "Limit on pending events, 1 to 1000000. Default: `10000`."},
         {"hook",
          "batch",

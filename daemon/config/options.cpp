@@ -745,35 +745,31 @@ std::vector<Option> all_options() {
          with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
                    "gossip address, UDP and TCP (default: :7946, all addresses)")},
         {"", "interface", text_field<&AddressNames::interface, parse_interface>(),
-         "The name of a network interface, at most 15 bytes. The agent binds and advertises the "
-         "address that the interface has at startup, with the port of `bind`. If `bind` is a "
-         "specific address, the interface must have it. It prefers a stable address, and then the "
-         "preferred IP version. The agent follows a new address in the same subnet, but needs a "
-         "restart after a change of subnet; see networks.md. At startup, the agent exits with code "
-         "1 if the interface is missing, is down or has no address.",
+         "The name of a network interface, at most 15 bytes. The agent binds to the interface's "
+         "address, with the port of `bind`. If `bind` is a specific address, the interface must "
+         "have it. The agent needs a restart after a change of subnet; see networks.md. At "
+         "startup, it exits with code 1 if the interface is missing, is down or has no address.",
          with_flag(FlagGroup::Cluster, "NAME", "bind and advertise this interface's address")},
         {"", "advertise", advertise_value(),
          "The address that other members connect to. Defaults to the bind address. If that is a "
-         "wildcard, the agent chooses an address that leads to its cluster, keeps it across "
-         "restarts, and replaces it if the host loses it. `:PORT` sets only the port.",
+         "wildcard, the agent chooses one of the host's addresses; see networks.md. `:PORT` sets "
+         "only the port.",
          with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
                    "address that other members connect to (default: automatic)")},
         {"", "join", list_field<&AgentConfig::seeds, parse_seeds>(),
          "A list of seeds, each `HOST[:PORT]`, `:PORT` for an agent on this host, or the name of "
-         "an SRV record such as `_gossip._tcp.example.org`. A seed is any member, given by address "
-         "or DNS name. All hosts can share one list, because an agent skips itself. Seeds are "
-         "retried until each has responded, and again while known members are unreachable.",
+         "an SRV record such as `_gossip._tcp.example.org`. Any member can be a seed, and all "
+         "hosts can share one list. The agent keeps retrying seeds that do not respond.",
          with_flag(FlagGroup::Cluster, "HOST[:PORT]",
                    "join the cluster through this seed (repeatable)")},
         {"", "join_command", join_command_value(),
          "A program and its arguments, as a list. It prints seeds, one per line, for example from "
-         "a cloud's inventory. It runs whenever the seeds are retried, at most every 10 s, and is "
-         "stopped after 30 s. It may print 64 KiB, of which the first 256 seeds are used. It can "
-         "be "
-         "combined with `join`."},
+         "a cloud's inventory. It runs at startup and whenever the seeds are retried, at most "
+         "every 10 s, and is stopped after 30 s. It may print 64 KiB, of which the first 256 seeds "
+         "are used. It can be combined with `join`."},
         {"", "discover", text_field<&AgentConfig::discover, parse_discover>(),
          "A cluster name. The agent uses mDNS to find and join the musterd and Serf agents on its "
-         "local networks that have the same name. It can be combined with `join`.",
+         "local networks that use this cluster name. It can be combined with `join`.",
          with_flag(FlagGroup::Cluster, "NAME", "find and join the agents of this cluster by mDNS")},
         {"", "tag", tags_value(),
          "A table of this member's tags, with string keys and values that all members see. Their "
@@ -787,14 +783,13 @@ std::vector<Option> all_options() {
          with_flag(FlagGroup::Clients, "PATH", "Unix socket for muster and the client libraries")},
         {"", "app_users", list_field<&Settings::app_users>(),
          "Users, and groups written as `@NAME`, who may set this member's tags, send user events, "
-         "lead, take locks, claim jobs and offer services on this host. They cannot read keys, "
-         "evict, leave or change other hosts. Add them to the group `muster` too, so that they can "
-         "open the socket. Names and numeric ids are looked up at startup, and an unknown name "
-         "gives a warning."},
+         "lead, take locks, claim jobs and offer services on this host. Add them to the group "
+         "`muster` too, so that they can open the socket. Names and numeric ids are looked up at "
+         "startup, and an unknown name gives a warning."},
         {"", "lock_users", list_field<&Settings::lock_users>(),
          "Users, by name or uid, who may take locks and claim jobs through `api`, but make no "
          "other change. They must be able to open the socket, so add them to the group `muster`. "
-         "Names are looked up at startup, and an unknown one gives a warning."},
+         "Names are looked up as for `app_users`."},
         {"", "lock_groups", list_field<&Settings::lock_groups>(),
          "Like `lock_users`, for the members of these groups, by name or gid."},
         {"", "rpc_addr", address_value<&ApiConfig::rpc, &AddressNames::rpc, default_rpc_port>(),
@@ -811,9 +806,8 @@ std::vector<Option> all_options() {
          "With `none`, it refuses all of these, so `muster doctor --all` on other members reports "
          "a problem. Other members' events and queries run its hooks in any case."},
         {"", "serf_stats", bool_field<&ApiConfig::serf_stats>(),
-         "Send only Serf's five sections of `stats` to RPC clients that do not request muster's "
-         "extensions. Some of Serf's clients cannot decode more. muster(1) and the client "
-         "libraries always get all sections."},
+         "Send Serf's clients only the five sections of `stats` that Serf has, because some of "
+         "them cannot decode more."},
         {"", "http_addr", http_addr_value(),
          "Serve metrics, health checks, JSON and the web page on this address. The default port is "
          "7374. The server is read-only and has no authentication, so any client that reaches it "
@@ -831,16 +825,16 @@ std::vector<Option> all_options() {
          "The web origins, such as `https://ops.example.org`, whose pages may post commands to "
          "`http_socket` through a proxy. A command with any other Origin header is refused."},
         {"", "http_check_output", bool_field<&AgentConfig::http_check_output>(),
-         "Let the web page and `/v1/explain` show why an instance fails its check. This agent then "
-         "asks the instance's host. Anyone who can reach `http_addr` can read that output."},
+         "Let the web page and `/v1/explain` show why an instance fails its check. Anyone who can "
+         "reach `http_addr` can read that output."},
         {"", "http_names", list_field<&http::Config::names>(),
          "A list of host names to accept in the HTTP Host header, in addition to IP addresses and "
          "localhost."},
         {"", "http_files", text_field<&http::Config::files>(),
-         "Serve the web page and `/v1/openapi.yaml` from this directory, instead of the files that "
-         "are embedded in musterd(8). To change the page, start with a copy of `share/muster/page` "
-         "under the installation prefix. If the directory does not exist, the agent logs a warning "
-         "and serves no page."},
+         "Serve the web page and `/v1/openapi.yaml` from this directory instead of the built-in "
+         "files. To change the page, start with a copy of `share/muster/page` under the "
+         "installation prefix. If the directory does not exist, the agent logs a warning and "
+         "serves no page."},
         {"", "dns_addr", dns_addr_value(),
          "Answer DNS queries for services on this address, over UDP and TCP. The default port is "
          "8600. Any client that reaches it can read the addresses and ports of services.",
@@ -851,22 +845,20 @@ std::vector<Option> all_options() {
          "the name `web.service.DOMAIN`."},
         {"", "dns_ttl", duration_field<&dns::Config::ttl, parse_dns_ttl>(),
          "How long resolvers may cache DNS records, in whole seconds up to 1h. A failed instance "
-         "gets traffic for this much longer. Negative answers are never cached."},
+         "gets traffic for this much longer. Negative answers have a TTL of 0."},
         {"", "dns_single_address", bool_field<&dns::Config::single_address>(),
          "Answer a service's A and AAAA queries with one address, chosen by weight. Use it to "
          "balance clients that sort addresses, as glibc does."},
         {"", "extra_instances", bool_field<&NodeConfig::extra_instances>(),
          "Allow up to 256 instances of services, even if their tags do not fit. Rings, picks by "
-         "key and older agents ignore the instances without a tag. A change needs a restart."},
+         "key and older agents ignore the instances without a tag."},
         {"", "prefer_tag", text_field<&services::RoutingConfig::prefer_tag, parse_prefer_tag>(),
          "The name of a tag, such as `zone`. Instances on members that share this host's value get "
          "its traffic while any of them is healthy. The others are backups, which Consul's API "
          "reports as critical. Rings and picks by key ignore this setting."},
         {"", "connection_tests", bool_field<&services::RoutingConfig::connection_tests>(),
-         "Open TCP connections to the instances of members that this agent cannot reach, and route "
-         "by the result. This applies if the agent is cut off from half of the members or more, "
-         "and to a live member that is unreachable from this host, in clusters of up to 32 "
-         "members."},
+         "Let this agent test instances with TCP connections when it cannot reach their members, "
+         "and route by the result; see services.md."},
         {"", "untested_ports", ports_field<&services::RoutingConfig::untested_ports>(),
          "Ports that `connection_tests` must not connect to, such as those of MariaDB and of UDP "
          "services. While this agent is cut off, their instances are used only if no other can "
@@ -904,8 +896,9 @@ std::vector<Option> all_options() {
         // The defaults of these two depend on each other, so load.cpp sets them.
         {"", "data_dir", text_field<&AgentConfig::data_dir>(),
          "The directory for state that survives a restart. It is created if missing, and only one "
-         "agent can use it. The default applies to root, unless systemd sets `$STATE_DIRECTORY`. "
-         "For other users the agent is ephemeral by default.",
+         "agent can use it. `$STATE_DIRECTORY`, which the packaged unit sets, replaces the "
+         "default. Without that variable, the agent of a user other than root is ephemeral by "
+         "default.",
          with_flag(FlagGroup::Storage, "DIR",
                    "data directory (default for root: /var/lib/muster)")},
         {"", "ephemeral", bool_field<&Settings::ephemeral>(), "Keep no state across restarts.",
@@ -913,9 +906,9 @@ std::vector<Option> all_options() {
         // Must precede the [swim] rows, which override it.
         {"", "profile", profile_value(),
          "Sets the defaults of `[swim]`. Use `lan` on a local network, `wan` on slow or lossy "
-         "links, and `local` for agents on one host. `fast` detects failures four times sooner "
-         "than `lan` and sends four times as many packets; a pause of one second instead of four "
-         "can then count as a failure. Use the same profile on all members.",
+         "links, and `local` for agents on one host. `fast` detects failures about four times "
+         "sooner than `lan`, and sends four times as many packets. A pause of one second, instead "
+         "of four, can then count as a failure. Use the same profile on all members.",
          with_flag(FlagGroup::Cluster, "lan|wan|local|fast",
                    "probe and gossip timing (default: lan)")},
         {"", "label", text_field<&AgentConfig::label, parse_label>(show_label),
@@ -937,16 +930,14 @@ std::vector<Option> all_options() {
         {"", "encrypt_key",
          secret(text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key)),
          "A single secret key of 16, 24 or 32 bytes in base64, instead of `keyring`. Key changes "
-         "are saved to `keyring-FINGERPRINT` in the data directory, where the fingerprint is this "
-         "key's. The agent then uses that file until `encrypt_key` is changed. After a rotation, "
-         "set `encrypt_key` to the first key in that file, so that a host with an empty data "
-         "directory can join. An agent without a data directory rejects a rotation, which stops "
-         "before any key is used or removed."},
+         "are saved to `keyring-FINGERPRINT` in the data directory, and the agent uses that file "
+         "until `encrypt_key` is changed. After a rotation, set `encrypt_key` to the first key in "
+         "that file, so that a host with an empty data directory can join. An agent without a data "
+         "directory rejects a rotation."},
         {"", "allow_unencrypted", bool_field<&Settings::allow_unencrypted>(),
          "Accept that gossip is not encrypted, so that `muster doctor` and systemd's status do not "
-         "mention it. The agent then also starts if it has lost the key of its last run; see "
-         "ENCRYPTION in musterd(8). Do not leave this set on a host that should encrypt. Keys that "
-         "are configured stay in use."},
+         "mention it. Keys that are configured stay in use. This also turns off the check for a "
+         "lost key, so delete it once the host encrypts; see ENCRYPTION in musterd(8)."},
         {"", "event_handler", event_handlers_value(),
          "A list of Serf-style handlers, each `[EVENT[,EVENT...]=]COMMAND` and run by `/bin/sh`. "
          "The environment variable holds a single handler. For filters and retries, use "
@@ -971,21 +962,20 @@ std::vector<Option> all_options() {
                    "vote and run in leader elections; requires a data directory")},
         {"", "expect", number_field<&ElectionConfig::expect>(1, election::max_voters, show_expect),
          "Bootstrap the voter set once this many agents with `voter` and the same `expect` have "
-         "joined. It requires `voter`. A candidate that knows of a voter set becomes a spare "
-         "instead. New hosts do not learn of voters that have failed or left, so they can create a "
-         "second set while all voters are down. Three voters tolerate one failure, five tolerate "
-         "two, and two tolerate none.",
+         "joined. It requires `voter`. An agent that knows of an existing voter set becomes a "
+         "spare instead. New hosts do not learn of voters that have failed or left, so they can "
+         "create a second set while all voters are down.",
          with_flag(FlagGroup::Election, "N", "bootstrap the voter set once N voters have joined")},
         {"election", "mode", text_field<&ElectionConfig::mode, parse_election_mode>(),
          "With `quorum`, a majority of the voters elects at most one leader. With `view`, each "
-         "agent picks the member with the highest priority and lowest name that it sees, so agents "
-         "may disagree. `off` disables elections. Defaults to `quorum` if there are voters, and to "
-         "`view` otherwise."},
+         "agent picks a leader from its own member list, so agents may disagree. `off` disables "
+         "elections. Defaults to `quorum` if there are voters, and to `view` otherwise."},
         {"election", "timing", text_field<&ElectionConfig::timing, parse_election_timing>(),
          "The lease to bootstrap with: `standard` (800 ms), `steady` (5 s, for hosts that stall) "
          "or `fast` (150 ms). `muster voters lease` changes it later."},
         {"election", "voters", list_field<&ElectionConfig::list, parse_voters>(),
-         "A list of at most 9 member names to bootstrap with, instead of `expect`."},
+         "A list of at most 9 member names to bootstrap with, instead of `expect`. It requires "
+         "`voter`."},
         {"election", "priority",
          OptionValue{ValueKind::Number, parse_priority, show_field<&ElectionConfig::priority>, 0,
                      UINT8_MAX},
@@ -995,26 +985,23 @@ std::vector<Option> all_options() {
         {"election", "replace_after", duration_field<&ElectionConfig::replace_after>(),
          "Let the leader replace a voter that has failed or left with a spare, once the voter has "
          "been silent for this long. By default, silence alone never replaces a voter. A spare "
-         "also replaces a voter that runs `muster leave --for-good`, or a failed one whose `muster "
-         "force-leave` the leader sees. A spare must first have responded to the current leader "
-         "for 30 s, so check with `muster wait --voters N`."},
+         "must first have responded to the current leader for 30 s, so check with `muster wait "
+         "--voters N`."},
         {"election", "cluster", text_field<&ElectionConfig::cluster, parse_cluster_id>(),
          "Accept only the voter set with this id: 16 hex digits, as shown by `muster leader`. The "
          "agent then never bootstraps a set. An agent that already belongs to a voter set stays in "
          "it until `muster leader reset`."},
 
         {"journal", "keep", duration_field<&history::Retention::keep>(),
-         "How long changes are kept. Age is measured from the newest change that is at least a day "
-         "old, or half of this value if that is shorter. A clock that jumps ahead therefore "
-         "deletes nothing if it is corrected within that time."},
+         "How long changes are kept, unless the journal reaches `max_size` first. With the "
+         "default, a clock that jumps ahead deletes nothing if it is corrected within a day."},
         // An empty journal already takes up most of the minimum size.
         {"journal", "max_size",
          size_field<&history::Retention::max_size>(std::uint64_t{64} << 10U,
                                                    std::uint64_t{1} << 40U),
-         "Size in bytes above which the oldest changes are deleted. Expired changes that a hook or "
-         "a ring still needs count towards it. If you lower it, the next start prunes the history "
-         "and shrinks a file that exceeds the limit by a sixteenth or more. That needs temporary "
-         "space of up to twice the new limit in the data directory."},
+         "Size in bytes above which the oldest changes are deleted. Changes that a hook still "
+         "needs can keep the file larger. If you lower the limit, the next start shrinks the file, "
+         "which needs temporary space of up to twice the new limit in the data directory."},
 
         {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>(),
          "An agent that is still looking for its cluster reports readiness to systemd after this "
@@ -1036,7 +1023,8 @@ std::vector<Option> all_options() {
          number_field<&SwimConfig::suspicion_max_timeout_mult>(1, 64),
          "The maximum suspicion timeout, as a multiple of the minimum."},
         {"swim", "push_pull_interval", duration_field<&SwimConfig::push_pull_interval>(),
-         "Time between full state exchanges; 0s disables them."},
+         "Time between periodic exchanges of the full state; 0s disables them. It is scaled up "
+         "above 32 members."},
         {"swim", "probe_timeout", duration_field<&SwimConfig::probe_timeout>(),
          "Wait for a direct ack before probing indirectly. Must be shorter than `probe_interval`."},
         {"swim", "probe_interval", duration_field<&SwimConfig::probe_interval>(),
@@ -1057,7 +1045,7 @@ std::vector<Option> all_options() {
         {"swim", "packet_budget", size_field<&SwimConfig::packet_budget>(1024, 65000),
          "Target size of a UDP packet in bytes."},
         {"swim", "dead_node_reclaim_time", duration_field<&SwimConfig::dead_node_reclaim_time>(),
-         "How long a member must be failed before another address may take its name. With 0s, the "
+         "How long a member must be failed before another host may take its name. With 0s, the "
          "name is free only after `gossip_to_the_dead_time`."},
         {"swim", "max_members", number_field<&SwimConfig::max_members>(2, 1048576),
          "Limit on the SWIM member table. Further members are rejected."},
@@ -1066,17 +1054,15 @@ std::vector<Option> all_options() {
         {"swim", "confirm_suspicions", bool_field<&SwimConfig::confirm_suspicions>(),
          "Shorten the suspicion timeout as other members confirm the suspicion."},
         {"swim", "broadcast_at_once", bool_field<&SwimConfig::broadcast_at_once>(),
-         "Send new updates without waiting for the next gossip round. In a small, quiet cluster, "
-         "also send this host's tags, drains, events and queries directly to each member."},
+         "Send new updates without waiting for the next gossip round."},
         {"swim", "exchange_floods", bool_field<&SwimConfig::exchange_floods>(),
          "Use push/pull and direct messages when gossip is overloaded."},
         {"swim", "accuse_first", bool_field<&SwimConfig::accuse_first>(),
          "Notify a suspected member directly, so that it can refute sooner."},
         {"swim", "second_opinion", bool_field<&SwimConfig::second_opinion>(),
-         "Extend a suspicion that no other member confirms. Also verify an unexpected verdict."},
+         "Verify a suspicion or a verdict that no other member confirms."},
         {"swim", "notice_own_stall", bool_field<&SwimConfig::notice_own_stall>(),
-         "Suspect no member for one probe interval after this agent has stalled. Also catch up by "
-         "push/pull after a long stall."},
+         "Suspect no member just after this agent has stalled."},
         {"swim", "correct_stale", bool_field<&SwimConfig::correct_stale>(),
          "Send corrections directly to members that act on outdated state."},
         {"swim", "probe_slots", bool_field<&SwimConfig::probe_slots>(),
@@ -1089,8 +1075,7 @@ std::vector<Option> all_options() {
          "Stretch the timers up to eightfold while the acks of several members arrive late, and "
          "after a stall."},
         {"swim", "sweep", bool_field<&SwimConfig::sweep>(),
-         "Ping all members when a probe suggests that this agent is cut off. If most are silent, "
-         "report them as failed together, and tell no other member."},
+         "Ping all members when a probe suggests that this agent is cut off."},
         {"swim", "verify_incoming", bool_field<&swim::Verify::incoming>(),
          "If keys are configured, reject unencrypted messages."},
         {"swim", "verify_outgoing", bool_field<&swim::Verify::outgoing>(),
@@ -1120,14 +1105,12 @@ std::vector<Option> all_options() {
          "Reconnect to the saved members at startup, even after a graceful leave."},
         {"cluster", "retry_first", duration_field<&ClusterConfig::retry_first>(),
          "Interval between attempts to reconnect to a member in the first ten minutes after its "
-         "failure. With over 16 live members, it is scaled by their number. Afterwards the agent "
-         "tries its absent hosts in turn, about one per interval."},
+         "failure. With over 16 live members, it is scaled by their number."},
         {"cluster", "retry_max", duration_field<&ClusterConfig::retry_max>(),
          "Maximum interval between reconnect attempts."},
         {"cluster", "seed_retry_max", duration_field<&ClusterConfig::seed_retry_max>(),
          "Maximum interval between attempts to join the seeds, before scaling by the number of "
-         "live members. An agent that is alone starts to back off after ten minutes, or at once if "
-         "it has lost more than 16 members."},
+         "live members. An agent that is alone normally starts to back off after ten minutes."},
         {"cluster", "event_buffer", number_field<&ClusterConfig::event_buffer>(1, 65536),
          "Lamport times remembered to deduplicate user events. Older events are dropped."},
         {"cluster", "query_buffer", number_field<&ClusterConfig::query_buffer>(1, 65536),
@@ -1136,7 +1119,8 @@ std::vector<Option> all_options() {
          "Limit on messages queued for broadcast."},
         {"cluster", "user_event_size_limit",
          size_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling),
-         "Size limit in bytes for user events that this agent sends."},
+         "Size limit in bytes for the user events that this agent sends, including their name and "
+         "encoding."},
         {"cluster", "user_coalesce_period", duration_field<&ClusterConfig::user_coalesce_period>(),
          "Maximum delay for user events that are sent with --coalesce; 0s disables coalescing."},
         {"cluster", "user_quiescent_period",
@@ -1151,19 +1135,17 @@ std::vector<Option> all_options() {
          "The default query timeout is this value * ceil(log10(N + 1)) * `gossip_interval`."},
         {"cluster", "beacon_interval", duration_field<&ClusterConfig::beacon_interval>(),
          "Time between the beacons that measure `muster_convergence_lag_seconds`; 0s disables "
-         "them. Agents that serve HTTP send them, one agent at a time."},
+         "them."},
         {"cluster", "name_conflict_resolution",
          bool_field<&ClusterConfig::name_conflict_resolution>(),
          "Exit if another host claims this member's name and most members side with it."},
         {"cluster", "hold_out", bool_field<&ClusterConfig::hold_out>(),
          "Report a member that keeps failing as failed until it has been healthy for at least "
-         "`hold_time`. A first failure, a single outage of the network, a planned stop and "
-         "failures "
-         "while no third member is alive do not hold a member out."},
+         "`hold_time`; see limits.md."},
         {"cluster", "hold_time", duration_field<&ClusterConfig::hold_time>(),
-         "The shortest hold. A member that stayed up for longer between its failures is held for "
-         "that long, up to 50 seconds. A crash loop is held for at most 55 seconds after its last "
-         "start."},
+         "How long a held-out member must stay healthy. Use at most 10m. The agent may extend a "
+         "shorter hold up to 50 seconds, and uses at most 55 seconds for a member that keeps "
+         "crashing."},
         {"cluster", "max_queries", number_field<&ClusterConfig::max_queries>(1, 1048576),
          "Limit on open queries, applied separately to outgoing and incoming ones."},
         {"cluster", "max_members", number_field<&ClusterConfig::max_members>(2, 1048576),

@@ -235,8 +235,9 @@ const std::vector<Option>& provide_options() {
             {"provide",
              "user",
              {Text},
-             "A user who may report for, attach to or drain this instance, besides "
-             "root and the agent's user. It is a string with a name or a numeric ID."},
+             "A user, by name or uid, who may report this instance's health, attach to it or drain "
+             "it without full access. Add the user to the group `muster` too, so that it can open "
+             "the socket."},
         });
     return options;
 }
