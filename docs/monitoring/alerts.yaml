@@ -85,7 +85,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} has lost its quorum"
-          description: "No agent reaches a majority of the voters, so no leader can be elected or renew its lease."
+          description: "No agent reaches a majority of the voters, so there is no leader."
           action: "Restore the voters that `muster voters list` shows as unreachable. If they are permanently lost, see docs/maintain.md."
 
       - alert: MusterWithoutQuorum
@@ -106,7 +106,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no leader"
           description: "No agent knows a leader, although the quorum is not lost."
-          action: "`muster leader` gives the reason. Check for candidates that are drained or have priority 0, and for stopped clocks."
+          action: "`muster leader` gives the reason. Check for voters that have priority 0 or cannot write to their disks."
 
       - alert: MusterTwoLeaders
         expr: sum by (job) (muster_leader_self) > 1
@@ -115,7 +115,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} leaders"
-          description: "With voters, two clusters share a job or a voter's data directory was copied. Without voters, the network is partitioned."
+          description: "With voters, there are two sets of voters, as can happen after a recovery, or a voter's data directory was copied. Without voters, the network is partitioned. Two clusters in one Prometheus job also raise this alert."
           action: "Run `muster leader` on each leader and compare mode, term and voters. With voters, stop the work of the one with the lower term. Without voters, repair the network."
 
       - alert: MusterViewDisagreement
@@ -125,7 +125,7 @@ groups:
           severity: warning
         annotations:
           summary: "Agents of {{ $labels.job }} have different member lists"
-          description: "Member lists differ because of a partition, constant changes, or two clusters that share a job."
+          description: "Member lists differ because of a partition, constant changes, or two clusters in one Prometheus job."
           action: "Compare `muster members` and `muster doctor` on two agents with different muster_view_fingerprint."
 
       # The threshold is three times beacon_interval. Change them together.
@@ -218,7 +218,7 @@ groups:
           severity: warning
         annotations:
           summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} is {{ $value }} s behind"
-          description: "The hook's oldest queued event is over 5 minutes old. The hook `absent` is exempt, because it waits on purpose."
+          description: "The hook's oldest queued event is over 5 minutes old. The example hook `absent` is exempt."
           action: "Check `muster hooks status` for slow or failing runs."
 
       - alert: MusterNotWritable

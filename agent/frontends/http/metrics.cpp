@@ -279,7 +279,8 @@ void leadership(const MetricsInput& input, MetricsText& out) {
     out.sample(leader.self ? 1 : 0);
     if (leader.mode != api::LeaderMode::Quorum)
         return;
-    out.family("muster_leader_term", Type::Gauge, "Latest election term known to this agent.");
+    out.family("muster_leader_term", Type::Gauge,
+               "Term of the leader that this agent knows. It can be 0 while there is no leader.");
     out.sample(static_cast<double>(leader.term.value_or(0)));
     out.family("muster_leader_lease_seconds", Type::Gauge,
                "Time left on this host's leader lease, or 0 if it is not the leader.");
