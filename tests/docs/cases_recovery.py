@@ -5,10 +5,11 @@ A procedure with an absent host runs twice, because the members treat a host tha
 import json
 import re
 
-from harness.waiting import check, check_equal
+from harness.waiting import check, check_equal, holds_for
 from recipes import block, impatient, paste, scene
 
 KEYRING = "/var/lib/muster/keyring"
+VOTER_FILE = "/etc/muster/conf.d/voter.toml"
 
 
 def take_down(hosts, name, status):
@@ -124,6 +125,105 @@ def renaming_a_clone_leaves_the_original_its_name_and_vote(hosts):
     check_equal(hosts.run("n4", "muster data get owner")[0], 4, "the exit code of a read of n3's data on the clone")
 
 
+# ---- A renamed host ----
+
+@scene("place 3 invited")
+def hooks_see_the_old_name_leave_before_the_new_one_joins(hosts):
+    """In the other order, a hook that keeps a list of addresses would drop the renamed host."""
+    heading = "Rename a host"
+    hook = '[[hook]]\nname = "log"\non = "member-join, member-leave, member-failed"\n' \
+           'shell = "echo $MUSTER_EVENT $MUSTER_MEMBER >> /root/events"\n'
+    for name in ("n1", "n2"):
+        hosts.write(name, "/etc/muster/conf.d/log.toml", hook)
+        hosts.must(name, "muster reload")
+    follow(hosts, "n1", block("maintain.md", heading, "muster invite"))
+    hosts.perform("copy n1 n3 n4.identity")
+    follow(hosts, "n3", block("maintain.md", heading, "muster enrol"))
+    follow(hosts, "n1", block("maintain.md", heading, "n4=alive"))
+    follow(hosts, "n1", block("maintain.md", heading, "muster evict").replace(" --leader --voters 3", ""))
+    for name in ("n1", "n2"):
+        hosts.until(name, "grep n3 events && grep n4 events")
+        check_equal(hosts.must(name, "cat events").splitlines(), ["member-leave n3", "member-join n4"],
+                    f"the events on {name}")
+
+
+# ---- Old voters return after a recovery ----
+
+OLD_VOTERS = ("n2", "n3")
+AFTER_RECOVERY = "Add voters after a recovery"
+ELECTION_SECONDS = 15  # Two connected voters elect a leader, or create a set of voters, well within this time.
+
+
+def recover_on_n1(hosts):
+    hosts.until("n1", "muster wait --leader --voters 3 --timeout 1s")
+    for name in OLD_VOTERS:
+        hosts.perform(f"kill {name}")
+    hosts.until("n1", "muster wait --member n2=failed --member n3=failed --timeout 1s")
+    follow(hosts, "n1", block("maintain.md", "If the voters are lost permanently", "voters recover"))
+
+
+def return_without_the_leader(hosts):
+    """Prepares the old voters as the page says, and starts both while they can reach only each other."""
+    for name in OLD_VOTERS:
+        hosts.perform(f"cut {name}")
+        hosts.perform(f"start {name}")  # The agent starts at boot.
+        follow(hosts, name, block("maintain.md", AFTER_RECOVERY, "systemctl stop"))
+    hosts.perform("heal")
+    hosts.perform("cut n1")
+    for name in OLD_VOTERS:
+        follow(hosts, name, block("maintain.md", AFTER_RECOVERY, "systemctl start"))
+    for name in OLD_VOTERS:
+        hosts.until(name, "muster wait --member n2=alive --member n3=alive --timeout 1s")
+
+
+def an_old_voter_leads(hosts):
+    return any(hosts.run(name, "muster leader --am-i")[0] == 0 for name in OLD_VOTERS)
+
+
+def add_the_old_voters(hosts):
+    hosts.perform("heal")
+    hosts.until("n1", """muster voters --json | jq -e '[.spares[] | select(.reachable)] | length == 2'""")
+    follow(hosts, "n1", block("maintain.md", AFTER_RECOVERY, "voters add"))
+
+
+@scene("place 3 invited voters")
+def old_voters_that_return_together_elect_no_leader_and_grant_no_lock(hosts):
+    work = "exec muster lock work --ttl 60s -- sh -c 'hostname >> /mnt/holders; exec sleep infinity'"
+    recover_on_n1(hosts)
+    holder, _ = hosts.begin("n1", work)
+    hosts.until("n1", "test -s /mnt/holders", 90)  # No lock is granted for a minute.
+    for name in OLD_VOTERS:
+        hosts.begin(name, work)
+
+    def holders():
+        return hosts.must("n1", "cat /mnt/holders").split()
+
+    return_without_the_leader(hosts)
+    holds_for(lambda: holders() == ["n1"], ELECTION_SECONDS, lambda: f"the lock was granted to {holders()}")
+    check(not an_old_voter_leads(hosts), "there is a second leader")
+    add_the_old_voters(hosts)
+    hosts.until("n1", "test $(muster locks work | grep -c waiting) = 2")
+    check_equal((holders(), holder.poll()), (["n1"], None), "the lock's holders, and the exit code of the first")
+
+
+@scene("place 3 empty")
+def emptied_voters_that_return_together_create_no_second_set(hosts):
+    """Their `expect` is as low as their number, as in a cluster that has gained voters since it was formed.
+
+    The hosts use seeds, because emptied hosts with invitations need another member before they can reach each other.
+    """
+    for name in hosts.names:
+        hosts.write(name, "/etc/muster/musterd.toml", 'join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]\n')
+        hosts.write(name, VOTER_FILE, block("leader.md", "Add voters", "voter = true"))
+        hosts.perform(f"start {name}")
+    recover_on_n1(hosts)
+    for name in OLD_VOTERS:
+        hosts.must(name, f"rm -r /var/lib/muster/*; sed -i 's/expect = 3/expect = 2/' {VOTER_FILE}")
+    return_without_the_leader(hosts)
+    holds_for(lambda: not an_old_voter_leads(hosts), ELECTION_SECONDS, "there is a second leader")
+    add_the_old_voters(hosts)
+
+
 # ---- No voter survives ----
 
 def lose_the_only_voter(hosts, status):
@@ -161,7 +261,7 @@ def start_a_new_voter(hosts, status):
     """Checks the page's warning. With an empty data directory, n3 is a host that never knew the old voter."""
     old = lose_the_only_voter(hosts, status)
     hosts.must("n3", "systemctl stop musterd; rm -r /var/lib/muster/*")
-    hosts.write("n3", "/etc/muster/conf.d/voter.toml", 'voter = true\nexpect = 1\njoin = ["10.0.0.2"]\n')
+    hosts.write("n3", VOTER_FILE, 'voter = true\nexpect = 1\njoin = ["10.0.0.2"]\n')
     hosts.perform("start n3")
     hosts.until("n3", "muster wait --leader --voters 1 --timeout 1s")
     check(ask(hosts, "n3", "leader")["cluster_id"] != old["cluster_id"], "n3 has the old cluster id")
