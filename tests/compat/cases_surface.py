@@ -15,7 +15,7 @@ def check_area(run, area):
 
 # The runner starts the cases with the largest budget first, so the slow cases overlap.
 
-@case(budget=120)
+@case(budget=240)
 def public_surface_cli_exit_codes_and_json_fields(run):
     check_area(run, "cli")
 

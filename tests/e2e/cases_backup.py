@@ -74,7 +74,7 @@ def a_restored_host_has_its_data_and_resyncs_its_hooks(run):
 def restored_voters_recover_with_their_jobs_and_kept_holds(run):
     voters = start_voters(run, 3)
     leader = leader_of(voters)
-    check_equal(leader.cli("voters", "enable-annex").returncode, 0, "enabling the annex")
+    check_equal(leader.cli("voters", "enable-annex", timeout=60).returncode, 0, "enabling the annex")
     check(runs_job(leader), "the first run")
     check_equal(leader.cli("lock", "reboot", "--keep", "--", "true").returncode, 0, "the kept hold")
     paths = [back_up(voter) for voter in voters]

@@ -5,9 +5,10 @@ from typing import Any
 
 from harness.agents import BINARIES, MusterAgent
 from harness.cases import Run
+from harness.waiting import wait_until
 
 from .items import Surface
-from .programs import DEADLINE, FOREIGN_CURSOR, KEY, OTHER_KEY, Background, json_lines, write_file
+from .programs import COMMAND_LIMIT, DEADLINE, FOREIGN_CURSOR, KEY, OTHER_KEY, Background, json_lines, write_file
 from .scenario import NOT_UTF8, Scenario
 
 GROUPS = ("data", "drain", "hooks", "jobs", "keys", "kv", "leader", "ring", "service", "tags", "voters")
@@ -30,7 +31,7 @@ class Cli:
         return records
 
     def read(self, line: str) -> list[Any]:
-        return self.add_output(line, self.scenario.a.cli("--format=json", *line.split()).stdout)
+        return self.add_output(line, self.scenario.a.cli("--format=json", *line.split(), timeout=COMMAND_LIMIT).stdout)
 
     def run(self, line: str, when: str = "", until: int | None = None, agent: MusterAgent | None = None,
             **values: object) -> list[Any]:
@@ -41,7 +42,8 @@ class Cli:
         """
         deadline = time.monotonic() + DEADLINE / 3
         for attempt in itertools.count():
-            done = (agent or self.scenario.a).cli("--format=json", *line.format(attempt=attempt, **values).split())
+            words = line.format(attempt=attempt, **values).split()
+            done = (agent or self.scenario.a).cli("--format=json", *words, timeout=COMMAND_LIMIT)
             if until in (None, done.returncode) or time.monotonic() > deadline:
                 break
             if agent is None or until != 0:     # the other commands are meant for `b` as the leader
@@ -81,7 +83,7 @@ def alone(cli: Cli) -> None:
 
 
 def rotate_keys(cli: Cli) -> bool:
-    done = cli.scenario.a.cli("--format=json", "keys", "rotate", "--show")
+    done = cli.scenario.a.cli("--format=json", "keys", "rotate", "--show", timeout=COMMAND_LIMIT)
     if done.returncode != 0:
         cli.read("keys rotate --resume")
     cli.add_output("keys rotate", done.stdout)
@@ -107,7 +109,7 @@ def healthy(cli: Cli) -> None:
     for line in ("keys install {other}", "keys use {other}", "keys use {first}", "keys remove {other}"):
         cli.run(line, until=0, first=KEY, other=OTHER_KEY)
     cli.run("keys remove {primary}", until=1, primary=KEY)
-    scenario.wait(lambda: rotate_keys(cli), "an uninterrupted key rotation")
+    wait_until(lambda: rotate_keys(cli), COMMAND_LIMIT, "an uninterrupted key rotation")
     cli.run("ring status --ring=slow", "rings differ")
     cli.run("run --as-leader --no-wait -- false", until=1)
     cli.run("leader --am-i", "follower", until=4, agent=scenario.b)

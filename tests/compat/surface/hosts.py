@@ -8,7 +8,7 @@ from harness.cases import Run
 from harness.enrolment import Admin, data_of, identity_of
 
 from .items import Surface
-from .programs import DEADLINE, json_lines, write_file
+from .programs import COMMAND_LIMIT, json_lines, write_file
 from .single_voter import SingleVoter
 
 INIT = "init --node={name} --admin-key={key} --identity={identity} --data-dir={data}"
@@ -17,7 +17,7 @@ INIT = "init --node={name} --admin-key={key} --identity={identity} --data-dir={d
 def add_command(surface: Surface, agent: MusterAgent, line: str, when: str = "", stdin: str = "") -> list[Any]:
     """Adds a command's exit code and output. The placeholders in `line` stand for the agent's name and files."""
     words = line.format(name=agent.name, key=admin_key(agent), identity=identity_of(agent), data=data_of(agent)).split()
-    done = agent.cli("--format=json", *words, input=stdin, timeout=2 * DEADLINE)
+    done = agent.cli("--format=json", *words, input=stdin, timeout=COMMAND_LIMIT)
     surface.add(f"exit code of {line}{when and f' ({when})'}", done.returncode)
     records = json_lines(done.stdout)
     for record in records:

@@ -16,7 +16,7 @@ from harness.cases import Run
 from harness.peer import Peer
 from harness.waiting import wait_until
 
-from .programs import DEADLINE, KEY, json_lines, write_file
+from .programs import COMMAND_LIMIT, DEADLINE, KEY, json_lines, write_file
 
 NOT_UTF8 = "c\udcff"
 HTTP_PORT = 7374
@@ -92,7 +92,7 @@ class Scenario:
     def retry(self, *arguments: str) -> "subprocess.CompletedProcess[str]":
         """Repeats a command until it succeeds. A busy machine can cause an election or a query timeout at any time."""
         def attempt() -> Any:
-            done = self.a.cli("--format=json", *arguments)
+            done = self.a.cli("--format=json", *arguments, timeout=COMMAND_LIMIT)
             if done.returncode == 0:
                 return done
             self.return_leadership()
