@@ -23,8 +23,8 @@ TEST_CASE("lease: a grace period that does not fit into the lease is rejected") 
     CHECK(validate_lease_terms(terms()));
     CHECK(validate_lease_terms(terms(150ms)));
     CHECK(validate_lease_terms({1s, 10s, 50ms}).error().text ==
-          "--grace 10s is too long for a lease of 1s: shorten it, or choose an election.timing "
-          "with a longer lease");
+          "--grace 10s is too long for a lease of 1s: shorten it, or set a longer lease with "
+          "`muster voters lease`");
     CHECK(validate_lease_terms({800ms, 559ms, 40ms}));
     CHECK_FALSE(validate_lease_terms({800ms, 560ms, 40ms}));
 }

@@ -29,7 +29,7 @@ Duration default_grace(Duration lease);
 // one lost packet does not terminate the command. `remedy` says how to get a longer lease.
 Result<void> validate_lease_terms(
     const LeaseTerms& terms,
-    std::string_view remedy = "choose an election.timing with a longer lease");
+    std::string_view remedy = "set a longer lease with `muster voters lease`");
 
 class LeaseCountdown {
 public:
