@@ -52,3 +52,11 @@ def a_scenario_that_there_is_not_is_refused_with_the_list_of_those_that_there_ar
     for word in ["earthquake", *SCENARIOS]:
         check(word in done.stderr, f"'{word}' in: {done.stderr}")
     check_equal(done.stdout, "", "what is printed")
+
+
+@case(budget=150)
+def a_rehearsal_accepts_a_hold_time_above_ten_minutes(run):
+    done = run_in(None, "env", "MUSTER_CLUSTER_HOLD_TIME=20m", BINARIES["musterd"], "rehearse", "--profile=fast",
+                  "--nodes=10", "--scenario=overload", "--format=json", timeout=120)
+    check(done.returncode >= 0 and done.stdout, f"the rehearsal ended with {done.returncode}: {done.stderr}")
+    check_equal(json.loads(done.stdout)["scenario"], "overload", "the report")

@@ -306,7 +306,8 @@ void FlapDamper::check() const {
             ++timers;
             MUSTER_ASSERT(record.unsettled && !record.failed_at);
             MUSTER_ASSERT(timers_.count({record.timer_end, name}) == 1);
-            MUSTER_ASSERT(record.timer_end - record.timer_start <= max_hold_time);
+            MUSTER_ASSERT(record.timer_end - record.timer_start <=
+                          std::max(base_hold_, max_hold_time));
         }
     }
     MUSTER_ASSERT(timers == timers_.size());
