@@ -9,7 +9,7 @@ from harness.cases import Run
 
 DEADLINE = 30  # Seconds to wait for any one condition. Only a failing test waits this long.
 # Seconds that one command may take. Some retry by themselves: a change of the voters for 30 s, an eviction or `run
-# --once` for a minute, and `keys rotate` for about 30 queries, each of which can last its whole timeout.
+# --once` for a minute, and `keys rotate` for dozens of queries, each of which can last its whole timeout.
 COMMAND_LIMIT = 90
 KEY = "AAECAwQFBgcICQoLDA0ODw=="
 OTHER_KEY = "EBESExQVFhcYGRobHB0eHw=="
