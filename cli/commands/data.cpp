@@ -207,7 +207,6 @@ void add_data_commands(CommandTable& table) {
          R"(JSON: {"key":"routes", "value":"10.1.0.0/16", "stale":false})"});
     table.add<DataList>(
         {"data list", topic, "List the keys of all members", "data list\ndata list --prefix ssh/",
-         "The table shortens the values.\n\n"
          R"(JSON: {"index":7, "members":[{"member":"n2", "status":"alive", "stale":false, )"
          R"("data": {"routes":"10.1.0.0/16"}}], "next":null})"});
     table.add<DataDelete>({"data remove", topic, "Remove one of this member's keys",

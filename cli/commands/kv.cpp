@@ -255,12 +255,11 @@ void add_kv_commands(CommandTable& table) {
                            "key is not set and there is no --default.\n\n"
                            R"(JSON: {"key":"release", "value":"v42"})"});
     table.add<ListSettings>({"kv list", topic, "List the keys", "kv list\nkv list --prefix app/",
-                             "The table shortens the values.\n\n"
                              R"(JSON: {"index":7, "entries":[{"key":"release", "value":"v42", )"
                              R"("writer":"n1", "time":"..."}]})"});
-    table.add<WriteSetting, false>({"kv remove", topic, "Remove a key", "kv remove release --wait",
-                                    "Succeeds even if the key is not set. It otherwise works like "
-                                    "`muster kv put`. The spelling delete works too."});
+    table.add<WriteSetting, false>(
+        {"kv remove", topic, "Remove a key", "kv remove release --wait",
+         "Succeeds even if the key is not set. It otherwise works like `muster kv put`."});
     table.add_alias("delete");
 }
 

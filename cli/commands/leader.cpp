@@ -143,8 +143,9 @@ struct ForwardFlag {
     bool is_set = false;
 
     void declare(FlagSet& flags) {
-        flags.toggle("--forward", is_set,
-                     "if this host is not the leader, ask the leader to do it");
+        flags.toggle(
+            "--forward", is_set,
+            "on a host that is not the leader, ask the leader instead of exiting with code 4");
     }
 };
 
@@ -470,8 +471,6 @@ bool is_reachable(const api::LeaderReply::Voter& voter, const api::MembersReply&
 
 void add_leader_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Leader;
-    constexpr std::string_view on_leader =
-        "Run this on the leader, or add --forward. Otherwise it exits with code 4.";
     table.add<LeaderShow>(
         {"leader", topic, "Show the leader, or change it",
          "leader\nleader --am-i\nleader --wait --timeout 30s",
@@ -486,15 +485,13 @@ void add_leader_commands(CommandTable& table) {
          R"("cluster_id":"...", "age_ms":0, "voters":[{"name":"n1", "reachable":true}, ...]})"});
     table.add<LeaderResign>({"leader resign", topic, "Resign, so that a new leader is elected",
                              "leader resign --hold-off 1m",
-                             "Run this on the leader, or add --forward. Otherwise it exits with "
-                             "code 4. It prints the term that ended.\n\n"
+                             "Prints the term that ended.\n\n"
                              R"(JSON: {"term":7})"});
     table.add<LeaderTransfer>(
         {"leader transfer", topic, "Hand leadership over to another voter", "leader transfer db-2",
-         "Run this on the leader, or add --forward. Otherwise it exits with code 4. It fails "
-         "without any change if the voter does not respond, has just started, is drained or has "
-         "priority 0. Another voter can still win the election. The text output waits up to 3 s to "
-         "name the winner, and the exit code is 0 whichever voter wins. The JSON is that of "
+         "Fails without any change if the voter does not respond, has just started, is drained or "
+         "has priority 0. Another voter can still win the election. The text output waits up to "
+         "3 s to name the winner, and the exit code is 0 whichever voter wins. The JSON is that of "
          "`muster leader resign`."});
     table.add<LeaderCheckToken>(
         {"leader check-token", topic, "Check whether a fencing token is the newest",
@@ -509,50 +506,44 @@ void add_leader_commands(CommandTable& table) {
          "and become spares of the other set. Once all voters of a set are reset, its records of "
          "locks and jobs are lost.\n\n"
          R"(JSON: {"id":"e111b4e72d689026", "waits_ms":818})"});
-    table.add<VotersList>({"voters", topic, "List or change voters",
-                           "voters\nvoters replace db-3 db-4 --forward",
-                           "A spare is an agent that was started as a voter but is not in the set. "
-                           "Except for recover, the changes need an elected leader. A change "
-                           "prints the list of voters once it is committed. The leader pauses for "
-                           "10s between changes, so a second change takes that much longer."});
+    table.add<VotersList>(
+        {"voters", topic, "List or change voters", "voters\nvoters replace db-3 db-4 --forward",
+         "A spare is an agent that was started as a voter but is not in the set. Except for "
+         "recover, run a change on the elected leader, or add --forward. The leader pauses for 10s "
+         "between changes, so a second change can take that much longer."});
     table.add<VotersList>(
         {"voters list", topic, "List the voters and the spares", "voters list",
          R"(JSON: {"version":4, "target":3, "voters":[{"name":"n1", "id":"...", )"
          R"("reachable":true}, ...], "spares":[{"name":"n4", "reachable":true}]})"});
     table.add<VotersChange, VotersChange::Add>(
-        {"voters add", topic, "Make a spare an additional voter", "voters add db-4", on_leader});
+        {"voters add", topic, "Make a spare an additional voter", "voters add db-4"});
     table.add<VotersChange, VotersChange::Remove>(
         {"voters remove", topic, "Remove a voter without replacing it", "voters remove db-3",
-         "This also lowers the target. The removed host becomes a spare while it has `voter = "
-         "true`. The leader cannot remove itself, and the command fails unless a majority of the "
-         "remaining voters responds. Run this on the leader, or add --forward. Otherwise it exits "
-         "with code 4."});
-    table.add<VotersChange, VotersChange::Replace>({"voters replace", topic,
-                                                    "Replace a voter with a spare",
-                                                    "voters replace db-3 db-4", on_leader});
+         "The target becomes the number of remaining voters. The removed host becomes a spare "
+         "while it has `voter = true`. The leader cannot remove itself, and the command fails "
+         "unless a majority of the remaining voters responds."});
+    table.add<VotersChange, VotersChange::Replace>(
+        {"voters replace", topic, "Replace a voter with a spare", "voters replace db-3 db-4"});
     table.add<VotersChange, VotersChange::SetTarget>(
         {"voters target", topic, "Set the target number of voters", "voters target 5",
          "While there are fewer voters than the target, the leader adds spares that have responded "
          "for 30 s. To go from one odd number to the next, it waits for two spares. A lower target "
-         "removes no voter, so use `muster voters remove` for that. Run this on the leader, or add "
-         "--forward. Otherwise it exits with code 4."});
+         "removes no voter, so use `muster voters remove` for that."});
     table.add<VotersChange, VotersChange::SetLease>(
         {"voters lease", topic, "Change the length of the leader's lease",
          "voters lease 5s --forward",
          "A longer lease survives longer stalls and round trips, but a failover takes that much "
-         "longer. The setting election.timing gives only a new cluster its lease. Run this on the "
-         "leader, or add --forward."});
+         "longer. The setting election.timing gives only a new cluster its lease."});
     table.add<VotersAnnex, true>(
         {"voters enable-annex", topic, "Store jobs and kept holds in a file of their own",
          "voters enable-annex",
-         "The annex has room for 1,000 jobs, with their names, and 256 "
-         "kept holds. The leader enables it when it needs the room, "
-         "unless you have disabled it. Run this on the leader, or add --forward."});
+         "The annex has room for 1,000 jobs, with their names, and 256 kept holds. The leader "
+         "enables it when it needs the room, unless you have disabled it."});
     table.add<VotersAnnex, false>(
         {"voters disable-annex", topic, "Prepare the voters for a downgrade",
          "voters disable-annex",
          "Moves the jobs and kept holds back to the voters' record, where older versions can read "
-         "them. At most 32 jobs and 8 kept holds fit. Run this on the leader, or add --forward."});
+         "them. At most 32 jobs and 8 kept holds fit."});
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",

@@ -148,7 +148,8 @@ struct JoinCluster final : ClientCommand {
         flags.argument("HOST[:PORT]", request.seeds, "the gossip address of a member")
             .required()
             .comma_separated();
-        flags.toggle("--replay", request.replay, "also deliver user events sent before the join");
+        flags.toggle("--replay", request.replay,
+                     "also deliver recent user events sent before the join");
     }
 
     ExitStatus run_with(const Context& context, Client& client) override {
@@ -416,9 +417,8 @@ void add_member_commands(CommandTable& table) {
          "members\nmembers --status alive --tag role=web\nmembers --at 10m",
          "A regex must match the whole value. The statuses are alive, suspect, leaving, left and "
          "failed. --status alive also matches a suspect member. --status also takes a list, such "
-         "as left,failed. A value that matches no status is an error. As in Serf, a missing tag "
-         "counts as empty, so use .+ to require a value. To accept several values of one tag, "
-         "write --tag 'role=web|db'. The table quotes a tag value that contains a comma.\n\n"
+         "as left,failed. As in Serf, a missing tag counts as empty, so use .+ to require a value. "
+         "To accept several values of one tag, write --tag 'role=web|db'.\n\n"
          "The filters also apply with --at, which cannot be combined with --watch. A watch"
          " fails when the agent exits.\n\n"
          R"(JSON: {"index":41, "members":[{"name":"n1", "addr":"10.0.0.1", "port":7946, )"
@@ -430,10 +430,10 @@ void add_member_commands(CommandTable& table) {
          "an agent on this host, or the name of an SRV record. The configured seeds do not change, "
          "so a host without seeds or an identity does not rejoin by itself after a clean stop, "
          "unless it has `cluster.rejoin_after_leave`.\n\n"
-         "--replay affects only the first join, so it does nothing once the agent has joined "
-         "through its seeds. An agent that rejoins by itself, from its data directory, receives "
-         "the recent events that it missed. One that has left and returns through this command "
-         "receives them only with --replay.\n\n"
+         "--replay affects only the first join after the agent starts, so it does nothing once the "
+         "agent has joined through its seeds. An agent that rejoins by itself, from its data "
+         "directory, receives the recent events that it missed. One that has left and returns "
+         "through this command receives them only with --replay.\n\n"
          R"(JSON: {"joined":2, "failed":[{"seed":"10.0.0.3", "error":"..."}]})"});
     table.add<LeaveCluster>(
         {"leave", Topic::Members, "Leave the cluster gracefully and stop the agent",

@@ -197,8 +197,8 @@ struct SendQuery final : Command {
         flags.toggle("--no-ack", no_ack, "do not request acknowledgements");
         flags
             .option("--relay-factor", "N", request.relay_factor,
-                    "also relay each response through N other members; musterd uses at most 5 "
-                    "(default: 0)")
+                    "against packet loss, also relay each response through N other members; "
+                    "musterd uses at most 5 (default: 0)")
             .range(0, 255);
     }
 
@@ -368,8 +368,8 @@ void add_messaging_commands(CommandTable& table) {
          "that is still running when the query ends continues until the hook's own timeout.\n\n"
          "The command returns once every live member that matches in this agent's list has "
          "answered. It waits for the timeout if none matches, or if a Serf agent, an older musterd "
-         "or a client that streams the query stays silent. A missing tag counts as empty. Relays "
-         "help to tolerate packet loss. JSON payloads are in base64.\n\n"
+         "or a client that streams the query stays silent. A missing tag counts as empty. JSON "
+         "payloads are in base64.\n\n"
          "With --require-all, the exit code is 4 if no member matches, or if a matching one is "
          "listed as failed or has no hook. It is also 4 if a hook fails, is skipped or prints too "
          "much. Otherwise it is 3 if a member has not finished in time. A hook that succeeds "

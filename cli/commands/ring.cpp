@@ -333,8 +333,8 @@ void add_ring_commands(CommandTable& table) {
     table.add<RingOwners>(
         {"ring owners", topic, "Print the members that own each key",
          "ring owners user:42\nring owners -n 2 --distinct-zones user:42 user:43",
-         "Exits with code 4 if a key has no owner. The first owner is the primary. Agents "
-         "with the same ring fingerprint give the same result.\n\n"
+         "Exits with code 4 if a key has no owner. The first owner is the primary. Agents with the "
+         "same ring fingerprint put a key's owners in the same order.\n\n"
          "Standard input may have CRLF line ends, and may be UTF-8 or UTF-16 with a byte order "
          "mark. Spaces are a part of the key. Arguments are used byte for byte.\n\n"
          R"(JSON: {"ring":"default", "fingerprint":"9f0c3d2a51b87e64", "key":"user:42", )"
@@ -362,8 +362,8 @@ void add_ring_commands(CommandTable& table) {
     table.add<RingStatus>(
         {"ring status", topic, "Check that all live agents use the same ring",
          "ring status --timeout 2s",
-         "Exits with code 4 if a live agent uses a different ring or does not respond. Members "
-         "that have failed or left are not asked.\n\n"
+         "Exits with code 4 if a live agent uses a different ring or does not respond. Serf agents "
+         "and members that have failed or left are not asked.\n\n"
          R"(JSON: {"fingerprint":"9f0c...", "agree":["n1"], "differ":[], "silent":[], ...})"});
 }
 

@@ -367,10 +367,9 @@ void add_run_command(CommandTable& table) {
          "must fit into the lease. With voters, --hold-off moves a failing service to another "
          "host. It is at most 24h. Two scripts that are started through the same interpreter each "
          "need a --name.\n\n"
-         "--once requires voters, which commit the key before the command starts. A "
-         "program that is missing or not executable does not use up the key. Only a few "
-         "keys can be in use at a time, so set --lasts just above the interval of a "
-         "frequent job, or use `muster once`."});
+         "--once requires voters, which commit the key before the command starts. A program that "
+         "is missing or not executable does not use up the key. At most 16 keys can be in use at a "
+         "time, so set --lasts just above the interval of a frequent job, or use `muster once`."});
 }
 
 }  // namespace muster::cli

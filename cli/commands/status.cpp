@@ -188,13 +188,11 @@ struct ShowVersion final : Command {
 void add_status_commands(CommandTable& table) {
     table.add<ShowInfo>(
         {"info", Topic::Diagnostics, "Show this agent's status and warnings", "info\ninfo --all",
-         "The JSON output always has every counter, including the message counts and "
-         "round-trip times that the text omits.\n\n"
+         "The JSON output always has every counter.\n\n"
          R"(JSON: {"node":"n1", "version":"...", "index":41, "members": {"alive":3, ...}, )"
          R"("rejected": {"decrypt":0, ...}, "health":0, "warnings":[], ...})"});
     table.add<MonitorLog>({"monitor", Topic::Diagnostics, "Stream the agent's log",
                            "monitor --log-level debug",
-                           "The level err is the same as error.\n\n"
                            R"(JSON: {"time":"...", "level":"info", "text":"..."})"});
     table.add<ReloadConfig>(
         {"reload", Topic::Agent, "Reload the agent's configuration", "reload",

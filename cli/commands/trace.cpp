@@ -64,10 +64,9 @@ void add_trace_commands(CommandTable& table) {
     table.add<TraceMessage>(
         {"trace", Topic::Diagnostics, "Show how a gossip message spreads",
          "trace\ntrace --timeout 2s",
-         "Prints a tree with each musterd agent under the member that first passed the "
-         "message on. Each time is an upper bound that includes the response's return "
-         "trip, and does not depend on synchronised clocks. Serf agents forward the "
-         "message, but do not respond or run handlers for it.\n\n"
+         "Prints a tree with each musterd agent under the member that first passed the message on. "
+         "Each time is an upper bound that includes the response's return trip. Serf agents "
+         "forward the message, but do not respond or run handlers for it.\n\n"
          "Needs full access, which app_users lack. Exits with code 4 if a live musterd"
          " agent does not respond.\n\n"
          R"(JSON: {"member":"n4", "from":"n2", "by_serf":false, "after_ms":1.2, "depth":2, )"

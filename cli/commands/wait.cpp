@@ -319,9 +319,9 @@ void add_wait_command(CommandTable& table) {
          "for it. Exits with code 3 if the timeout expires. The JSON then has the unmet "
          "conditions in `missing`. The command fails if the agent exits, because a "
          "restarted agent may list live members as failed until it reaches them.\n\n"
-         "--members also counts suspects, and --count is at most 65535. Check --voters "
-         "before you stop the next voter, because a host with an emptied data directory "
-         "rejoins long before it votes again.\n\n"
+         "--members also counts suspects, and --count is at most 65535. Check --voters before you "
+         "stop the next voter. If you have emptied a voter's data directory, run the check on that "
+         "host, because it rejoins before it votes again.\n\n"
          R"(JSON: {"reached":true, "after_ms":812})"});
 }
 

@@ -54,8 +54,13 @@ def describe_command(*command: str) -> Iterator[str]:
     yield f'.It Ic "{escaped(usage.splitlines()[0].removeprefix("Usage: muster "))}"'
     yield "\n.Pp\n".join(map(paragraph, paragraphs))
     yield from tagged_list(sections.get("Arguments", []) + sections.get("Options", []))
-    yield from (".Bd -literal", *(escaped(line) for line, _ in sections["Examples"]), ".Ed")
-    for name, _ in sections.get("Commands", []):
+    subcommands = [name for name, _ in sections.get("Commands", [])]
+    # An example adds nothing if it is only the command's name, or if its subcommand has an entry.
+    examples = [escaped(line) for line, _ in sections["Examples"]
+                if (words := line.split()[len(command):]) and words[0] not in subcommands]
+    if examples:
+        yield from (".Bd -literal", *examples, ".Ed")
+    for name in subcommands:
         yield from describe_command(*command, name)
 
 

@@ -384,12 +384,12 @@ void add_init_command(CommandTable& table) {
          "Writes the admin key, this host's identity and the first host list, and an empty "
          "musterd.toml if there is none. It does not start the agent. If the agent is running in "
          "an encrypted cluster, that cluster keeps its key.\n\n"
-         "If the admin key is lost or stolen, run `muster init --force` and restart the agent. "
-         "Then invite every other host again, enrol it with --force and restart it, but leave a "
-         "compromised host out. Finally run `muster evict` for that host if `muster members` lists "
-         "it, and otherwise `muster keys rotate`.\n\n"
+         "--force replaces a lost or stolen admin key. Each other host that you trust then needs a "
+         "new identity, and the cluster needs a new key. Follow the steps of security.md in the "
+         "manual.\n\n"
          "--force keeps the host in its cluster, also on a cloned disk. To start a separate "
-         "cluster, first stop the agent and empty its data directory.\n\n"
+         "cluster, first stop the agent, empty its data directory, and remove `join`, `voter` and "
+         "`expect` from the configuration.\n\n"
          R"(JSON: {"name":"n1", "key":"1a2b3c4d", "admin_key":"...", "identity":"..."})"});
 }
 
@@ -399,9 +399,10 @@ void add_enrol_command(CommandTable& table) {
          "Reads the identity from standard input, and refuses a damaged one. It writes an empty "
          "musterd.toml if there is none, and does not start the agent. The spelling enroll works "
          "too.\n\n"
-         "The command checks the identity with the hosts that it names, and refuses an evicted one "
-         "without overwriting anything. If none of them answers, it warns and stores the identity "
-         "unchecked. That is always the case in a cluster with a `label`.\n\n"
+         "The command checks the identity with the hosts that it names. If all that answer have "
+         "evicted it, the command fails without overwriting anything. If none answers, it warns "
+         "and stores the identity unchecked. That is always the case in a cluster with a "
+         "`label`.\n\n"
          "It also warns if an agent has used the data directory. Empty that directory if the host "
          "is new to the cluster or was evicted from it.\n\n"
          R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});

@@ -76,13 +76,13 @@ Result<void> write_new_keyring(const std::string& path, const std::string& key) 
 }
 
 void add_keygen_command(CommandTable& table) {
-    table.add<GenerateKey>(
-        {"keygen", Topic::Agent, "Generate an encryption key",
-         "keygen\nkeygen --keyring /var/lib/muster/keyring",
-         "The key is printed in base64. A keyring file gets mode 0600, and must not exist "
-         "yet.\n\n"
-         R"(JSON: {"key":"..."} or {"keyring":"/var/lib/muster/keyring", )"
-         R"("fingerprint":"1a2b3c4d"})"});
+    table.add<GenerateKey>({"keygen", Topic::Agent, "Generate an encryption key",
+                            "keygen\nkeygen --keyring /root/keyring",
+                            "The key is printed in base64. A keyring file gets mode 0600, and must "
+                            "not exist yet. The agent's user must own the keyring that it uses, so "
+                            "install the file as security.md in the manual shows.\n\n"
+                            R"(JSON: {"key":"..."} or {"keyring":"/root/keyring", )"
+                            R"("fingerprint":"1a2b3c4d"})"});
 }
 
 }  // namespace muster::cli

@@ -194,15 +194,18 @@ void add_key_commands(CommandTable& table) {
         "Only live members take part. Exits with code 1 if a member reports an error, or else with "
         "code 3 if a live member does not respond.\n\n"
         R"(JSON: {"ok":3, "total":4, "keys":null, "errors": {"n4":"..."}, "silent":[], ...})";
-    table.add<KeyStatus>(
-        {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate",
-         "Without a subcommand, this is `muster keys status`. `muster keys list` prints the keys "
-         "themselves, and how many members encrypt with"
-         " each. Pass a key as - to keep it out of process listings. An agent with an identity "
-         "allows only `keys status` and `keys rotate`."});
-    table.add<KeyOperation>({"keys list", Topic::Agent,
-                             "List the keys and how many members have each", "keys list",
-                             exit_codes});
+    constexpr std::string_view like_install =
+        "The exit codes and the JSON are those of `muster keys install`.";
+    table.add<KeyStatus>({"keys", Topic::Agent, "Manage the cluster's encryption keys",
+                          "keys status\nkeys rotate",
+                          "Without a subcommand, this is `muster keys status`. Pass a key as - to "
+                          "keep it out of process listings. An agent with an identity allows only "
+                          "`keys status` and `keys rotate`."});
+    table.add<KeyOperation>(
+        {"keys list", Topic::Agent, "List the keys and how many members have each", "keys list",
+         "Prints the keys themselves, and how many members encrypt with each. Only live members "
+         "are asked. The exit codes are those of `muster keys install`.\n\n"
+         R"(JSON: {"ok":3, "total":3, "keys": {"...":3}, "primary_keys": {"...":3}, ...})"});
     table.add<KeyStatus>(
         {"keys status", Topic::Agent, "Show each member's primary key by fingerprint",
          "keys status",
@@ -216,10 +219,10 @@ void add_key_commands(CommandTable& table) {
                                                      "keys install -", exit_codes});
     table.add<KeyOperation, &commands::use_key>(
         {"keys use", Topic::Agent, "Make every live member encrypt with an installed key",
-         "keys use -", exit_codes});
+         "keys use -", like_install});
     table.add<KeyOperation, &commands::remove_key>({"keys remove", Topic::Agent,
                                                     "Remove a key from every live member's keyring",
-                                                    "keys remove -", exit_codes});
+                                                    "keys remove -", like_install});
     add_keygen_command(table);
 }
 

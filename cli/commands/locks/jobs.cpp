@@ -46,8 +46,7 @@ struct RemoveJobCommand final : Command {
 
 void add_job_commands(CommandTable& table) {
     table.add<ListJobsCommand>({"jobs", Topic::Locks, "List or remove the jobs of `muster once`",
-                                "jobs\njobs remove report",
-                                "Without a subcommand, lists the jobs."});
+                                "jobs\njobs remove report"});
     table.add<ListJobsCommand>(
         {"jobs list", Topic::Locks, "List each job with its last period and host",
          "jobs list\njobs list --format json",

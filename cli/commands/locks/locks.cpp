@@ -40,8 +40,8 @@ struct LockCommand final : Command {
             .range(1, locks::max_limit);
         flags
             .option("--ttl", "DURATION", options.ttl,
-                    "how long the lock outlasts its last renewal (default: 10s, or four leader "
-                    "leases if that is longer)")
+                    "how long the lock outlasts its last renewal (default: 10s, or up to four "
+                    "leader leases if that is longer)")
             .check(whole_seconds(std::chrono::milliseconds(locks::min_ttl_ms),
                                  std::chrono::milliseconds(locks::max_ttl_ms), "2s to 60s"));
         flags
@@ -172,10 +172,10 @@ void add_lock_commands(CommandTable& table) {
          " the lock was not acquired in time, and with code 1 after an error.\n\n"
          "The command also gets the lock's name in $MUSTER_LOCK, its slot, counted from 0,"
          " in $MUSTER_LOCK_SLOT, and the voter set's id in $MUSTER_CLUSTER.\n\n"
-         "A waiter prints what it waits for to standard error, and keeps waiting while "
-         "there is no agent or no leader. Even --no-wait waits up to 10s for a leader, and"
-         " for a new leader's grace period. SIGTERM, SIGINT and SIGHUP end the wait with "
-         "code 128+N, or are passed on once the command runs.\n\n"
+         "A waiter prints what it waits for to standard error, and keeps waiting while there is no "
+         "agent or no leader. Even --no-wait waits up to 10s for a leader. It also waits while a "
+         "new leader waits for earlier holders, which can take a minute. SIGTERM, SIGINT and "
+         "SIGHUP end the wait with code 128+N, or are passed on once the command runs.\n\n"
          "With --keep, the lock belongs to the member, and the command is not supervised. Another "
          "--keep command on that member starts at once, even while the first still runs. --keep "
          "needs full access, which app_users and lock_users lack.\n\n"

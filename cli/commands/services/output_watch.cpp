@@ -160,7 +160,8 @@ void OutputWatch::write(const WatchedOutput& output) {
 }  // namespace
 
 void OutputOptions::declare(FlagSet& flags) {
-    flags.option("--write", "FILE", file, "replace FILE atomically if it differs").not_empty();
+    flags.option("--write", "FILE", file, "replace FILE if it differs, atomically where possible")
+        .not_empty();
     flags.toggle("--in-place", in_place, "overwrite FILE instead, for a container that mounts it")
         .needs("--write");
     flags.toggle("--watch", watch, "keep running, and print or write each change");

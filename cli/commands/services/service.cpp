@@ -223,7 +223,7 @@ void add_local_service_commands(CommandTable& table) {
          "only while it is attached. A declared instance needs an `attached` check. If it has "
          "none, or if the options contradict the declaration, muster exits with code 1 without "
          "starting the command. If the agent is down or refuses the instance, muster prints the "
-         "reason and retries. It looks for a restarted agent every 50ms."});
+         "reason and retries."});
     table.add<ReportService, true>(
         {"service pass", topic, "Report that an instance works", "service pass worker",
          R"(The instance must be declared with check = "ttl". It goes down unless the next )"
@@ -236,7 +236,7 @@ void add_local_service_commands(CommandTable& table) {
     table.add<DrainService, false>(
         {"service drain", topic, "Stop or resume the traffic to one instance",
          "service drain on web --for 10m\nservice drain off web --member web-2",
-         "A drained instance is announced as down, even if it restarts. With a data directory, the "
+         "A drained instance stays out of use, even if it restarts. With a data directory, the "
          "drain also survives a restart of the agent or the host. The command returns once the "
          "instance's host has stored the change. Without on or off, it starts a drain.\n\n"
          R"(JSON: {"drained":true})"});
@@ -246,8 +246,8 @@ void add_local_service_commands(CommandTable& table) {
         {"service tags", topic, "Change an instance's tags",
          "service tags db --add primary --remove replica --member db-2\nservice tags db --reset",
          "Applies all changes in one step, and prints the resulting tags. The changes apply on top "
-         "of the declared or registered tags. They survive restarts and reloads, and end with "
-         "--reset or when the instance is removed.\n\n"
+         "of the declared or registered tags. They survive reloads and, with a data directory, "
+         "restarts.\n\n"
          R"(JSON: {"instance_tags":["primary"]})"});
 }
 

@@ -341,8 +341,7 @@ void add_service_commands(CommandTable& table) {
          "services\n"
          "services web --healthy --format json\n"
          "services web --format nginx --write web.conf --watch -- nginx -s reload",
-         "Below the table, standard error shows why instances are down. The command asks their "
-         "hosts, up to 32, and waits up to 2s for them.\n\n"
+         "Below the table, standard error shows why instances are down, for up to 32 hosts.\n\n"
          "The nginx and haproxy formats print an upstream block or a backend section in "
          "which unhealthy instances are disabled. nginx-servers prints only the server lines.\n\n"
          "`healthy (by connection test)` means that this agent is cut off from the member, which "
@@ -359,17 +358,18 @@ void add_service_commands(CommandTable& table) {
          " FILE stays as it is meanwhile. "
          "CMD runs at most once a second, and"
          " is retried until it succeeds.\n\n"
-         "CMD needs --write and --watch. After an error, FILE is unchanged. --local works "
-         "before the agent has joined, and cannot be combined with --write or --watch.\n\n"
+         "CMD needs --write and --watch. If the agent does not answer, FILE is unchanged. --local "
+         "works before the agent has joined, and cannot be combined with --write or --watch.\n\n"
          R"(JSON: {"index":41, "instances":[{"service":"web", "id":"", "member":"n2", )"
          R"("addr":"10.0.0.2", "port":8080, "weight":1, "healthy":true, "reason":null, )"
          R"("suspect":false, "tags": {"zone":"a"}, ...}]})"});
     table.add<PickInstance>(
         {"pick", topic, "Print the address of a healthy instance",
          "pick web\npick cache --key user:42 -n 2\npick db --instance-tag replica --by nearest",
-         "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy. The JSON has the "
-         "`instances` of `muster services`. --key ignores `prefer_tag`. It also ignores extra "
-         "instances, and counts them in a warning and in `ignored_extras`."});
+         "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy. The JSON has "
+         "`instances` as in `muster services`, but without the members' tags. --key ignores "
+         "`prefer_tag`. It also ignores extra instances, and counts them in a warning and in "
+         "`ignored_extras`."});
 }
 
 }  // namespace muster::cli

@@ -200,14 +200,8 @@ void add_top_command(CommandTable& table) {
          "keeps "
          "running while the agent restarts. Set $NO_COLOR to disable colours. There is no "
          "JSON output.\n\n"
-         "A member whose status starts with ! has a service instance whose check is down.\n\n"
-         "Press s to change the sort column, r to reverse the order, / to search, m for a "
-         "map of round-trip times, ? for help and q to quit. The arrow keys, Page Up, Page"
-         " Down, Home and End select a member. Enter shows its tags and its explanation, "
-         "which is updated every second, and Escape returns to the list.\n\n"
-         "A narrow terminal hides the columns FAILED, TAGS, RTT and FOR in this order, "
-         "except for the sort column. Names and statuses are shortened next, and addresses"
-         " last. --once prints all members."});
+         "Press ? for an explanation of the keys and the columns, and q to quit.\n\n"
+         "A narrow terminal hides some columns. --once prints all members."});
 }
 
 }  // namespace muster::cli
