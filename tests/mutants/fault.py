@@ -52,11 +52,12 @@ def cases_in(test_file: Path) -> set[str]:
 
 
 def program_of(test_file: Path) -> Path:
-    build_file = test_file.with_name("CMakeLists.txt")
-    text = build_file.read_text() if build_file.is_file() else ""
-    for match in re.finditer(r"^muster_test\((\w+)([^)]*)\)", text, re.MULTILINE):
-        if test_file.name in match[2].split():
-            return test_file.with_name(match[1])
+    """Returns the program that lists the file in the nearest CMakeLists.txt."""
+    folder = next(each for each in test_file.parents if (each / "CMakeLists.txt").is_file())
+    build_file = folder / "CMakeLists.txt"
+    for match in re.finditer(r"^muster_test\((\w+)([^)]*)\)", build_file.read_text(), re.MULTILINE):
+        if str(test_file.relative_to(folder)) in match[2].split():
+            return folder / match[1]
     raise Broken(f"no test program in {build_file} contains {test_file.name}")
 
 
