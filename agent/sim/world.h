@@ -63,6 +63,8 @@ public:
     void set_work(HostId id, Duration work);
     // Replaces the snapshot of host `to` with that of host `from`. Does not copy election state.
     void copy_disk(HostId from, HostId to);
+    // Deletes the user events that the host's next process would restore.
+    void clear_journal(HostId host) { at(host).journaled_events.clear(); }
     void set_socket_buffer(HostId host, std::size_t bytes) { at(host).socket_buffer = bytes; }
     // Crashes the machine. Writes that are not yet durable may be lost.
     void crash(HostId id);

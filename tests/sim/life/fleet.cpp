@@ -39,9 +39,10 @@ void Fleet::invite(HostId host) {
         return;
     }
     const HostId via = running().front();
-    REQUIRE(sim_.publish_host_list(
-        via,
-        *hosts::seal_list(hosts::with_host(list_at(via).contents, name, new_key()), admin_key_)));
+    const hosts::Contents contents = hosts::with_host(list_at(via).contents, name, new_key());
+    // A readmitted host gets another key than it had before its eviction.
+    config.identity->host_key = hosts::derive_host_key(admin_key_, name, contents.counter(name));
+    REQUIRE(sim_.publish_host_list(via, *hosts::seal_list(contents, admin_key_)));
     for (const HostId member : running())
         if (config.identity->seeds.size() < hosts::max_identity_seeds)
             config.identity->seeds.push_back(sim_.endpoint(member));
@@ -73,6 +74,7 @@ void Fleet::rename(HostId host) {
 
 void Fleet::wipe(HostId host) {
     sim_.copy_disk(blank_, host);
+    sim_.clear_journal(host);
     sim_.replace_records(host, {});
     sim_.config(host).host_list.clear();
     sim_.config(host).kv.clear();

@@ -2,8 +2,10 @@
 //
 // After each episode, the running hosts must be one cluster with a leader. A second cluster runs
 // beside it, with the same shared key if there is one, and the two must never merge
-// (docs/internals/addresses.md, "Who joins whom").
+// (docs/internals/addresses.md, "Who joins whom"). Both then send user events, which EventAudit
+// follows.
 #include "swim/base/lookup.h"
+#include "tests/sim/life/event_audit.h"
 #include "tests/sim/life/fleet.h"
 #include "tests/sim/life/workload.h"
 #include "tests/sim/voters.h"
@@ -20,10 +22,8 @@ constexpr Duration lookup_bound = 6min;
 
 class LifeStorm {
 public:
-    explicit LifeStorm(std::uint64_t seed)
-        : random_(seed),
-          credentials_(static_cast<Credentials>(seed % 3)),
-          sim_(seed, life_options()) {
+    LifeStorm(std::uint64_t seed, Credentials credentials)
+        : random_(seed), credentials_(credentials), sim_(seed, life_options()) {
         sim_.watch([this](HostId host, const Effects& effects) {
             for (const MemberEvent& event : effects.events)
                 if (event.kind == MemberEvent::Kind::Join)
@@ -32,27 +32,45 @@ public:
     }
 
     void run() {
-        const std::pair<const char*, void (LifeStorm::*)()> episodes[] = {
+        calm_down();
+        for (int round = 0; round < 5; ++round)
+            play(any_episode());
+    }
+
+    // Enrols each kind of used host, between other episodes. REQUIRES: the hosts are invited.
+    void run_with_used_hosts() {
+        std::vector<Episode> episodes = {{"enrol a lone host", &LifeStorm::enrol_lone_host},
+                                         {"take over", &LifeStorm::take_over},
+                                         {"readmit", &LifeStorm::readmit},
+                                         any_episode(),
+                                         any_episode()};
+        random_.shuffle(episodes);
+        calm_down();
+        for (const Episode& episode : episodes)
+            play(episode);
+    }
+
+private:
+    using Episode = std::pair<const char*, void (LifeStorm::*)()>;
+
+    Episode any_episode() {
+        const Episode episodes[] = {
             {"shut down", &LifeStorm::shut_down},     {"cut", &LifeStorm::cut},
             {"rebuild", &LifeStorm::rebuild},         {"rebuild seeds", &LifeStorm::rebuild_seeds},
             {"rename", &LifeStorm::rename},           {"readdress", &LifeStorm::readdress},
             {"edit seeds", &LifeStorm::edit_seeds},   {"island", &LifeStorm::add_island},
             {"replace all", &LifeStorm::replace_all}, {"give away", &LifeStorm::give_away}};
-        std::string story = std::to_string(size_) + " hosts, " + std::to_string(voters_) +
-                            " voters, " +
-                            enum_name(credentials_, {"invited", "shared key", "no credentials"});
-        calm_down();
-        for (int round = 0; round < 5; ++round) {
-            const auto& [name, episode] = episodes[random_.below(std::size(episodes))];
-            story += std::string("; ") + name;
-            INFO(story);
-            sim_.note(0, name);
-            (this->*episode)();
-            calm_down();
-        }
+        return episodes[random_.below(std::size(episodes))];
     }
 
-private:
+    void play(const Episode& episode) {
+        story_ += std::string("; ") + episode.first;
+        INFO(story_);
+        sim_.note(0, episode.first);
+        (this->*episode.second)();
+        calm_down();
+    }
+
     // ---- episodes ----
 
     void shut_down() {
@@ -90,7 +108,7 @@ private:
     void rebuild() {
         const HostId host = one(own_.hosts());
         own_.stop(host, coin());
-        own_.wipe(host);
+        wipe(host);
         pass_time(sim_, absence());
         sim_.boot(host);
         own_.reunite(search_bound);
@@ -103,7 +121,7 @@ private:
             std::min({old.size(), own_.hosts().size() - 1, std::size_t{is_open() ? 1U : 3U}}));
         for (const HostId host : old) {
             own_.stop(host, coin());
-            own_.wipe(host);
+            wipe(host);
             own_.rename(host);
         }
         pass_time(sim_, absence());
@@ -197,10 +215,13 @@ private:
             if (coin())
                 sim_.move_to_address_of(host = sim_.add(), former);
             else if (!is_clean || coin())
-                own_.wipe(host);
-            // Without an identity or a label, the operator must remove the settings.
-            if (credentials_ != Credentials::Invitations)
+                wipe(host);
+            // Without an identity or a label, the operator must remove the settings and the
+            // journal.
+            if (credentials_ != Credentials::Invitations) {
                 sim_.config(host).kv.clear();
+                sim_.clear_journal(host);
+            }
             // Until it has joined there, it looks like a rebuilt host.
             sim_.partition(own_.hosts(), {host});
             other_.install(host);
@@ -212,9 +233,81 @@ private:
         }
     }
 
+    void enrol_lone_host() {
+        const HostId host = sim_.add();
+        sim_.boot(host);
+        send_outside(host, /*races_ahead=*/rarely());
+        enrol_used(host);
+    }
+
+    // The host comes from the other cluster, where it has also received events.
+    void take_over() {
+        const HostId host = sim_.add();
+        other_.install(host);
+        sim_.boot(host);
+        other_.reunite(heal_bound);
+        events_.exchange(other_);
+        other_.remove(host);
+        send_outside(host, /*races_ahead=*/rarely());
+        enrol_used(host);
+    }
+
+    // Both sides send events during an eviction. The host catches up on the cluster's, unless its
+    // own clock is far ahead.
+    void readmit() {
+        if (without_voters(own_.hosts()).empty())
+            enrol_lone_host();
+        const HostId host = one(without_voters(own_.hosts()));
+        own_.remove(host);
+        sim_.run_for(1min);
+        const std::vector<Bytes> missed = events_.exchange(own_);
+        send_outside(host, /*races_ahead=*/false);
+        enrol_used(host, /*is_readmitted=*/true);
+        events_.await(host, missed);
+        if (rarely()) {
+            own_.remove(host);
+            send_outside(host, /*races_ahead=*/true);
+            enrol_used(host, /*is_readmitted=*/true);
+        }
+    }
+
+    // ---- steps ----
+
+    void wipe(HostId host) {
+        own_.wipe(host);
+        events_.forget_deliveries(host);
+    }
+
+    // Sends events on a host that is in neither cluster. With `races_ahead`, they raise its clock
+    // by more than the event buffer covers.
+    void send_outside(HostId host, bool races_ahead) {
+        const std::uint64_t count = races_ahead ? 700 : 5 + random_.below(std::uint64_t{40});
+        for (std::uint64_t i = 0; i < count; ++i) {
+            events_.send(host);
+            sim_.run_for(100ms);
+        }
+    }
+
+    // The host keeps its data directory. It later restarts, which restores its journal's events.
+    void enrol_used(HostId host, bool is_readmitted = false) {
+        own_.stop(host, coin());
+        pass_time(sim_, absence());
+        own_.install(host);
+        if (!is_readmitted)
+            events_.forbid_earlier_events(host);
+        sim_.boot(host);
+        own_.reunite(search_bound);
+        events_.exchange(own_);
+        sim_.run_for(random_.below(Duration(1min)));
+        sim_.stop_for_restart(host);
+        sim_.boot(host);
+        own_.reunite(heal_bound);
+    }
+
     // ---- choices ----
 
     bool coin() { return random_.below(std::uint64_t{2}) == 0; }
+    bool rarely() { return random_.below(std::uint64_t{4}) == 0; }
     Duration absence() {
         const Duration lengths[] = {1min, 20min, 14h, 60h, 24h * 60};
         return lengths[random_.below(std::size(lengths))];
@@ -278,23 +371,36 @@ private:
         }
         own_work_.step();
         other_work_.step();
+        events_.exchange(own_);
+        events_.exchange(other_);
     }
 
     Random random_;
     const Credentials credentials_;
     const std::size_t size_ = 2 + random_.below(std::uint64_t{coin() ? 3U : 9U});
     const std::size_t voters_ = size_ >= 3 && coin() ? 3 : 0;
+    std::string story_ = std::to_string(size_) + " hosts, " + std::to_string(voters_) +
+                         " voters, " +
+                         enum_name(credentials_, {"invited", "shared key", "no credentials"});
     Sim sim_;
     Fleet own_{sim_, credentials_, size_, voters_};
     Fleet other_{sim_, credentials_, 2};
     LifeWorkload own_work_{sim_, own_, "own", voters_ > 0};
     LifeWorkload other_work_{sim_, other_, "other", /*has_voters=*/false};
+    EventAudit events_{sim_, {&own_, &other_}, credentials_};
 };
 
 TEST_CASE("Life: hosts that belong together find each other, and two clusters stay apart") {
     const std::uint64_t seed = GENERATE(from_range(seeds(12)));
     DYNAMIC_SECTION("seed " << seed) {
-        LifeStorm(seed).run();
+        LifeStorm(seed, static_cast<Credentials>(seed % 3)).run();
+    }
+}
+
+TEST_CASE("Life: enrolled hosts get their cluster's user events once, and bring no others") {
+    const std::uint64_t seed = GENERATE(from_range(seeds(4)));
+    DYNAMIC_SECTION("seed " << seed) {
+        LifeStorm(seed, Credentials::Invitations).run_with_used_hosts();
     }
 }
 
