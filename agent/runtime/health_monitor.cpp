@@ -27,10 +27,7 @@ std::vector<Bytes> unreachable_voters(const election::LeaderStatus& status, cons
     std::vector<Bytes> names;
     for (const election::LeaderStatus::VoterStatus& voter : status.voters) {
         const std::optional<MemberView> member = node.member(voter.name);
-        // The election counts a voter that has left as reachable until its promise ends.
-        const bool is_reachable =
-            voter.reachable && !(member && member->status == cluster::Status::Left);
-        if (!is_reachable && (observes || !member || member->status != cluster::Status::Alive))
+        if (!voter.reachable && (observes || !member || member->status != cluster::Status::Alive))
             names.push_back(voter.name);
     }
     return names;

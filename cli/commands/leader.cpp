@@ -510,7 +510,8 @@ void add_leader_commands(CommandTable& table) {
         {"voters", topic, "List or change voters", "voters\nvoters replace db-3 db-4 --forward",
          "A spare is an agent that was started as a voter but is not in the set. Except for "
          "recover, run a change on the elected leader, or add --forward. The leader pauses for 10s "
-         "between changes, so a second change can take that much longer."});
+         "between changes, so a second change can take that much longer. Interrupting the command "
+         "does not cancel its change."});
     table.add<VotersList>(
         {"voters list", topic, "List the voters and the spares", "voters list",
          R"(JSON: {"version":4, "target":3, "voters":[{"name":"n1", "id":"...", )"

@@ -5,15 +5,19 @@ from harness.enrolment import form_enrolled, succeeds
 from harness.waiting import check, check_equal
 
 
+def leader_first(agents):
+    for agent in agents:
+        succeeds(agent, "wait", "--leader", "--voters=3", "--timeout=60s")
+    name = agents[0].json("leader")["leader"]
+    return sorted(agents, key=lambda agent: agent.name != name)
+
+
 def stop_a_voter(run):
     """Returns the admin, the leader, the voter that has just left, and the third voter."""
     agents = new_agents(run.cluster(), 3, rpc=False, config='election.timing = "steady"\n',
                         extra=["--voter", "--expect=3"])
     admin = form_enrolled(agents)
-    for agent in agents:
-        succeeds(agent, "wait", "--leader", "--voters=3", "--timeout=60s")
-    name = agents[0].json("leader")["leader"]
-    leader, stopped, third = sorted(agents, key=lambda agent: agent.name != name)
+    leader, stopped, third = leader_first(agents)
     stopped.terminate()
     succeeds(leader, "wait", f"--member={stopped.name}=left", "--timeout=30s")
     return admin, leader, stopped, third
@@ -22,8 +26,6 @@ def stop_a_voter(run):
 @case(budget=120, needs="muster")
 def evict_asks_before_it_removes_a_second_voter_but_not_the_one_that_left(run):
     admin, leader, stopped, third = stop_a_voter(run)
-    report = succeeds(leader, "doctor", code=4).stdout
-    check("1 voter is unreachable" in report, report)
     refused = admin.run(leader, "evict", third.name, code=1).stderr
     check("only 1 of 3 voters will remain" in refused and "nothing was changed" in refused, refused)
     check_equal(admin.run(leader, "evict", stopped.name).stderr, "", "the warnings")
@@ -37,3 +39,15 @@ def voters_remove_refuses_a_second_voter_but_not_the_one_that_left(run):
     check("cannot change the voters safely" in refused, refused)
     succeeds(leader, "voters", "remove", stopped.name)
     check_equal({voter["name"] for voter in leader.json("voters")["voters"]}, {leader.name, third.name}, "the voters")
+
+
+@case(budget=120, needs="muster")
+def voters_remove_counts_on_a_voter_that_runs_again_but_has_not_rejoined(run):
+    agents = [agent.start() for agent in new_agents(run.cluster(), 3, rpc=False, extra=["--voter", "--expect=3"])]
+    succeeds(agents[0], "join", agents[1].ip, agents[2].ip)
+    leader, restarted, third = leader_first(agents)
+    restarted.terminate()
+    restarted.start()
+    succeeds(leader, "wait", f"--member={restarted.name}=left", "--timeout=30s")
+    succeeds(leader, "voters", "remove", third.name, "--forward")
+    check_equal(leader.table()[restarted.name][2], "left", "the status of the restarted voter")

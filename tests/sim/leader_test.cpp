@@ -292,8 +292,9 @@ TEST_CASE("Leader: voters are added, and a spare replaces one that is permanentl
     CHECK_FALSE(sim.node(other).election()->is_voter());
 }
 
-TEST_CASE("Leader: the removal of a voter does not count on another that has just left") {
-    const bool removes_left_voter = GENERATE(true, false);
+TEST_CASE("Leader: the removal of a voter does not count on another that has just stopped") {
+    const bool crashes = GENERATE(true, false);
+    const bool removes_stopped_voter = GENERATE(true, false);
     for (const std::uint64_t seed : seeds(5)) {
         Options options = musterds();
         options.node.election->config.timing = election::steady_timing;
@@ -303,19 +304,25 @@ TEST_CASE("Leader: the removal of a voter does not count on another that has jus
         sim.run_for(30s);
         const HostId leader = election.elect();
         const Hosts others = but(election.voters(), leader);
-        sim.leave(others[0]);
+        if (crashes)
+            sim.kill(others[0]);
+        else
+            sim.leave(others[0]);
         REQUIRE(sim.run_until([&] { return !sim.running(others[0]); }, 30s));
+        sim.run_for(100ms);  // its last packets arrive
         REQUIRE(election.view(leader).reachable == 3);
         const std::size_t tenures = election.tenures();
         const Reply reply = election.ask(
             leader, election::ChangeVoters{election::ChangeVoters::Action::Remove,
-                                           sim.name(others[removes_left_voter ? 0 : 1])});
+                                           sim.name(others[removes_stopped_voter ? 0 : 1]),
+                                           {},
+                                           0});
         sim.run_for(30s);
         INFO(reply.error);
-        CHECK(reply.error.empty() == removes_left_voter);
+        CHECK(reply.error.empty() == removes_stopped_voter);
         CHECK(election.leader() == leader);
         CHECK(election.tenures() == tenures);
-        CHECK(election.view(leader).voters.size() == (removes_left_voter ? 2U : 3U));
+        CHECK(election.view(leader).voters.size() == (removes_stopped_voter ? 2U : 3U));
     }
 }
 

@@ -1123,7 +1123,8 @@ Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, O
     }
     if (!is_isolated(now)) {
         return Error{
-            "a leader or a majority of voters is still reachable: use `muster voters replace`"};
+            "a leader or a majority of voters is still reachable: use `muster voters replace`, or "
+            "try again in a few seconds if the voters were just lost"};
     }
     Result<PreparedBootstrap> prepared =
         Bootstrap::plan_recovery(config_, state(), hints_, names, random_);

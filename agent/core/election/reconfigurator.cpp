@@ -42,6 +42,18 @@ std::string unsafe_change_error(const Record& record, const Change& change) {
     return text;
 }
 
+// Returns false if the change removes a voter, and the voters that must commit it have not
+// responded since `asked`. The promise of a voter that has just stopped still lasts, so the lease
+// cannot tell.
+bool has_live_majority(TimePoint now, const LeaderContext& context, const Change& change,
+                       TimePoint asked) {
+    const auto is_live = [&](VoterId id) {
+        return id == context.self || context.lease.responded_within(id, now, now - asked);
+    };
+    return change.remove == no_voter ||
+           majority(with_change(context.record, change, context.lease.term()), is_live);
+}
+
 // An extension and a full table of keys together could leave no room to replace a voter.
 bool has_room_for_once_key(const Record& record, const Record& next) {
     return fits(next) &&
@@ -165,7 +177,10 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
         return std::nullopt;
     pending_voter_ = next->add;
     const bool too_soon = last_change_ != never && now - last_change_ < context.config.change_pause;
-    if (too_soon || !safe_to_begin(now, context, *next)) {
+    const bool is_unconfirmed =
+        requested &&
+        !has_live_majority(now, context, *next, pending_change_->deadline - change_timeout);
+    if (too_soon || is_unconfirmed || !safe_to_begin(now, context, *next)) {
         if (requested && now >= pending_change_->deadline)
             finish_change(unsafe_change_error(context.record, *next), out);
         return std::nullopt;

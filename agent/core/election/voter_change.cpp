@@ -36,12 +36,6 @@ bool has_record(const LeaderContext& context, VoterId id) {
     return id == context.self || (peer != nullptr && peer->key == context.record.key);
 }
 
-bool has_left(const LeaderContext& context, VoterId id) {
-    const Voter* voter = context.record.voter(id);
-    const MemberHint* hint = voter == nullptr ? nullptr : context.hints.find(voter->name);
-    return hint != nullptr && hint->leaving && !hint->alive;
-}
-
 std::optional<VoterId> find_successor(TimePoint now, const LeaderContext& context,
                                       bool (*qualifies)(const LeaderLease::Peer&)) {
     const Duration window = milliseconds(context.record.counted_lease_ms()) / 2;
@@ -206,12 +200,9 @@ bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& ch
     if (change.add && record.annex && !context.lease.peer(change.add->id)->supports_annex)
         return false;
     const Record next = with_change(record, change, record.key.term);
-    // A voter whose write hangs, or that has just left, still has a valid promise, but could not
-    // commit the change.
-    const auto can_commit = [&context](VoterId id) {
-        return has_record(context, id) && !has_left(context, id);
-    };
-    if (!majority(next, can_commit))
+    // A voter whose write hangs still promises, but could not commit the change.
+    const auto is_current = [&context](VoterId id) { return has_record(context, id); };
+    if (!majority(next, is_current))
         return false;
     // A longer lease is the remedy for a leader that never has half of it left.
     if (!change.add && change.remove == no_voter && change.lease_ms >= record.lease_ms)
