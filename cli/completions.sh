@@ -144,12 +144,11 @@ _${name}() {
         [[ \$before != -* ]] || value=\$(_${name}_value "\$place" "\$before")
         [ -n "\$value" ] || [ -n "\$(_${name}_commands "\$place")" ] || value=\$(_${name}_value "\$place" "")
     fi
-    # This makes bash quote the name, and end a folder with a slash instead of a space.
-    case \$value in files | directories) compopt -o filenames 2>/dev/null ;; esac
     case \$value in
         "words "*) mapfile -t COMPREPLY < <(compgen -W "\${value#words }" -- "\$word") ;;
-        files) mapfile -t COMPREPLY < <(compgen -f -- "\$word") ;;
-        directories) mapfile -t COMPREPLY < <(compgen -d -- "\$word") ;;
+        # Bash's own completion quotes the name, keeps variables, and ends a folder with a slash.
+        files) compopt -o default; COMPREPLY=() ;;
+        directories) compopt -o dirnames; COMPREPLY=() ;;
         commands) mapfile -t COMPREPLY < <(compgen -c -- "\$word") ;;
         members) mapfile -t COMPREPLY < <(compgen -W "\$($members)" -- "\$word") ;;
         text) COMPREPLY=() ;;

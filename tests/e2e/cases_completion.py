@@ -14,6 +14,8 @@ LINES = {"backup back\tn1": "[backup][backups/n1]",
          "render my\t": "[render][my hosts]",
          "render my\\ h\t": "[render][my hosts]",
          "render odd\t": "[render][odd$(touch ran)]",
+         'render "$HERE/pl\t': "[render][./plain]",
+         'init --data-dir "$HERE/back\tn1"': "[init][--data-dir][./backups/n1]",
          "memb\t--json": "[members][--json]"}
 
 
@@ -22,11 +24,11 @@ def bash_completes_folders_with_a_slash_and_quotes_file_names(run):
     home = Path(run.directory, "home")
     for folder in ("backups", "members"):
         (home / folder).mkdir(parents=True)
-    for file in ("my hosts", "odd$(touch ran)"):
+    for file in ("plain", "my hosts", "odd$(touch ran)"):
         (home / file).touch()
     subprocess.run(["bash", f"{ROOT}/cli/completions.sh", "muster", BINARIES["muster"], run.directory], check=True)
     startup = Path(run.directory, "bashrc")
-    startup.write_text('source ../muster.bash; muster() { printf "[%s]" "$@"; echo; } >>../words\n')
+    startup.write_text('source ../muster.bash; HERE=.; muster() { printf "[%s]" "$@"; echo; } >>../words\n')
     keyboard, terminal = pty.openpty()
     try:
         # Bash reads these keys only after it has switched the terminal to line editing.
