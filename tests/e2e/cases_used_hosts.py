@@ -62,3 +62,13 @@ def enrol_warns_only_if_a_used_data_directory_may_be_from_elsewhere(run):
     check(not warns(admin, first, host, data_dir), "no warning for the same identity")
     admin.run(first, "evict", host.name)
     check(warns(admin, first, host, data_dir), "the warning for a stopped host that was evicted")
+
+
+@case(budget=120, needs="muster")
+def enrol_advises_a_stop_only_for_a_rename(run):
+    cluster = run.cluster()
+    first, host = agents = [cluster.add("muster", data=True) for _ in range(2)]
+    admin = form_enrolled(agents)
+    for name, advice in (host.name, "Next: restart musterd"), ("renamed", "Next: stop musterd, and start it"):
+        done = succeeds(host, "enrol", "--force", f"--identity={identity_of(host)}", input=admin.invite(first, name))
+        check(advice in done.stdout, done.stdout)

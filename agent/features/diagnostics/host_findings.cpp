@@ -25,9 +25,10 @@ void check_own_listing(const HostFacts& facts, Report& out) {
                  " does not open with this host's identity: this host was evicted, or one of "
                  "the two was enrolled in another cluster",
              "to admit it, run muster invite " + shell_argument(facts.hosts.self) +
-                 " on a member, pass the result to muster enrol --force here, and restart "
-                 "musterd; if that host is the one that has moved, evict it here; otherwise "
-                 "stop this agent"});
+                 " on a member, pass the result to muster enrol --force here, and restart musterd "
+                 "(for an evicted host, follow \"Readmit a host\" in docs/security.md); if that "
+                 "host is the one that has moved, "
+                 "evict it here; otherwise stop this agent"});
     } else if (facts.hosts.key.empty()) {
         out.add({"this agent has an identity, but no host list",
                  "no member or seed has sent one, and none is stored",

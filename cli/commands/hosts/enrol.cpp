@@ -127,13 +127,7 @@ public:
         }
         if (context.json())
             return context.print(*report);
-        return context.print(*report + "Next: " +
-                             (!is_for_unit
-                                  ? std::string(agent_ ? "restart" : "start") + " musterd with " +
-                                        shell_option("--identity", identity_path_)
-                              : agent_ ? "systemctl enable musterd && systemctl restart musterd"
-                                       : "systemctl enable --now musterd") +
-                             "\n");
+        return context.print(*report + "Next: " + next_step(is_for_unit) + "\n");
     }
 
 protected:
@@ -153,6 +147,22 @@ protected:
     const std::optional<RunningAgent>& agent() const { return agent_; }
 
 private:
+    std::string next_step(bool is_for_unit) const {
+        // After a restart, the old name would leave only once the new one has joined.
+        const Result<hosts::Identity> stored = stored_identity();
+        const bool renames = agent_ && agent_->has_peers && stored && stored->name != agent_->name;
+        if (!is_for_unit) {
+            return std::string(renames  ? "stop musterd, and start it"
+                               : agent_ ? "restart musterd"
+                                        : "start musterd") +
+                   " with " + shell_option("--identity", identity_path_);
+        }
+        if (renames)
+            return "systemctl stop musterd && systemctl enable --now musterd";
+        return agent_ ? "systemctl enable musterd && systemctl restart musterd"
+                      : "systemctl enable --now musterd";
+    }
+
     std::string identity_path_ = os::service_identity_file;
     bool force_ = false;
     std::optional<RunningAgent> agent_;
@@ -340,12 +350,14 @@ private:
             context.warn("warning: an agent has used " + format::printable(used) +
                          ". If this host is new to the cluster or was evicted from it, stop "
                          "musterd and empty that directory, or hooks with `only = \"leader\"` can "
-                         "skip events. If the host stays in its cluster, keep the directory (see "
+                         "skip events. Keep the directory if the host stays in its cluster, or if "
+                         "its vote is needed for a majority (see "
                          "form-a-cluster.md in the manual)");
         } else if (stored && !is_same) {
             context.warn(
                 "if this host was a voter in another cluster, also empty its data directory "
-                "before the agent starts (see maintain.md in the manual)");
+                "before the agent starts (see maintain.md in the manual); if it was evicted, "
+                "follow \"Readmit a host\" in security.md");
         }
         if (!context.json()) {
             return (is_same ? "already enrolled as " : "enrolled as ") +
@@ -404,7 +416,8 @@ void add_enrol_command(CommandTable& table) {
          "and stores the identity unchecked. That is always the case in a cluster with a "
          "`label`.\n\n"
          "It also warns if an agent has used the data directory. Empty that directory if the host "
-         "is new to the cluster or was evicted from it.\n\n"
+         "is new to the cluster or was evicted from it, unless its vote is needed for a "
+         "majority.\n\n"
          R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});
     table.add_alias("enroll");
 }
