@@ -186,10 +186,13 @@ private:
             text += "  - Run `muster voters remove " +
                     shell_argument(change_.evicted, "--forward") + "`, and add another voter.\n";
         }
-        if (!election_.voters.empty())
-            text += "  - Revoke any holds that " + name + " kept (see `muster locks`).\n";
-        else
+        if (!election_.voters.empty()) {
+            text += "  - If `muster locks` shows a hold that " + name +
+                    " kept, release it with `muster unlock LOCK " +
+                    shell_option("--member", change_.evicted) + "`.\n";
+        } else {
             text += "  - Stop musterd on " + name + ", or its hooks report all others as failed.\n";
+        }
         return text + "  - Replace the other secrets that " + name +
                " could read, such as rpc_auth and consul_token.\n";
     }
