@@ -31,7 +31,7 @@ std::optional<RunExit> take_exit_signal(const TerminationSignals& signals) {
 void declare_child_flags(FlagSet& flags, process::ChildPolicy& policy, std::string_view excluded) {
     Flag& wait = flags.option(
         "--wait-children", "DURATION", policy.wait,
-        "how long the command's other processes may run after it exits (default: 10s, or none "
+        "how long the command's other processes may run after it exits (default: 10s, or 0s "
         "for those that have left its session)");
     wait.not_empty().check([](const std::string& text) {
         Duration value{};
