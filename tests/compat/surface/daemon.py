@@ -5,6 +5,7 @@ import signal
 
 from harness.agents import BINARIES, ENVIRONMENT, run_in
 from harness.cases import Run
+from harness.cluster import Cluster
 from harness.enrolment import data_of
 
 from .items import Surface
@@ -49,8 +50,7 @@ def collect_commands(run: Run, surface: Surface) -> None:
             surface.add_value("musterd rehearse: ", json.loads(done.stdout))
 
 
-def collect_agents(run: Run, surface: Surface) -> None:
-    cluster = run.cluster()
+def collect_agents(cluster: Cluster, surface: Surface) -> None:
     a = cluster.add("muster", "a", config='rpc_auth = "token"\n', extra=["--log-format=json"]).start()
     b = cluster.add("muster", "b").start(a)
     a.json("wait", "--members=2", "--timeout=15s")
@@ -70,8 +70,8 @@ def collect_agents(run: Run, surface: Surface) -> None:
         surface.add_value("musterd --log-format json: ", line)
 
 
-def collect_key_variable(run: Run, surface: Surface) -> None:
-    agent = run.cluster().add("muster", data=True, under=["env", f"MUSTER_ENCRYPT_KEY={KEY}"]).start()
+def collect_key_variable(cluster: Cluster, surface: Surface) -> None:
+    agent = cluster.add("muster", data=True, under=["env", f"MUSTER_ENCRYPT_KEY={KEY}"]).start()
     agent.terminate(signal.SIGUSR1)
     surface.add("content of the file key-variable", (data_of(agent) / "key-variable").read_text())
     agent.under = []
@@ -81,5 +81,6 @@ def collect_key_variable(run: Run, surface: Surface) -> None:
 
 def collect(run: Run, surface: Surface) -> None:
     collect_commands(run, surface)
-    collect_key_variable(run, surface)
-    collect_agents(run, surface)
+    cluster = run.cluster()
+    collect_agents(cluster, surface)
+    collect_key_variable(cluster, surface)
