@@ -351,7 +351,7 @@ private:
                          ". If this host is new to the cluster or was evicted from it, stop "
                          "musterd and empty that directory, or hooks with `only = \"leader\"` can "
                          "skip events. Keep the directory if the host stays in its cluster, or if "
-                         "its vote is needed for a majority (see "
+                         "the inviting cluster needs its vote for a majority (see "
                          "form-a-cluster.md in the manual)");
         } else if (stored && !is_same) {
             context.warn(
@@ -416,7 +416,7 @@ void add_enrol_command(CommandTable& table) {
          "and stores the identity unchecked. That is always the case in a cluster with a "
          "`label`.\n\n"
          "It also warns if an agent has used the data directory. Empty that directory if the host "
-         "is new to the cluster or was evicted from it, unless its vote is needed for a "
+         "is new to the cluster or was evicted from it, unless that cluster needs its vote for a "
          "majority.\n\n"
          R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});
     table.add_alias("enroll");
