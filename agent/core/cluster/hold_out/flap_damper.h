@@ -50,7 +50,7 @@ inline constexpr Duration min_probation = std::chrono::seconds(45);
 
 class FlapDamper {
 public:
-    // `base_hold` is the shortest hold. A joining member adopts at most max_hold_time of a hold.
+    // `base_hold` is the shortest hold. It must be at most max_hold_time.
     explicit FlapDamper(Duration base_hold) : base_hold_(base_hold) {}
 
     // ---- member changes ----
