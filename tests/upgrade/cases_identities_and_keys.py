@@ -4,7 +4,7 @@ from harness.cases import Run
 from harness.enrolment import form_enrolled, succeeds
 from harness.waiting import check, wait_until
 from lockouts import Deployments, check_move, is_encrypted, new_key, refusal, with_variables
-from releases import FOURTH, Programs, case_for_each_release, since
+from releases import FOURTH, TWELFTH, Programs, case_for_each_release, since
 
 
 @case_for_each_release(since(FOURTH), budget=60)
@@ -14,7 +14,10 @@ def a_key_from_a_variable_survives_an_upgrade_and_a_downgrade(run: Run, previous
         check(is_encrypted(use(agent, programs).start()), f"encryption with {programs}")
         agent.terminate()
     check("MUSTER_ENCRYPT_KEY" in refusal(with_variables(agent)), "the refusal names the variable")
-    check(not is_encrypted(use(agent, previous).start()), "the release starts without the key, as it always did")
+    if previous in since(TWELFTH):
+        check("MUSTER_ENCRYPT_KEY" in refusal(use(agent, previous)), "the release refuses too")
+    else:
+        check(not is_encrypted(use(agent, previous).start()), "the release starts without the key, as it always did")
 
 
 @case_for_each_release(since(FOURTH), budget=120)

@@ -14,7 +14,8 @@ RELEASES = {os.path.basename(folder)[:7]: {name: os.path.join(folder, name) for 
 # The second release added locks and services. The third added the annex, member data and registrations.
 # The fourth added invitations, settings, backups and commands on other members. The fifth added standbys for hooks.
 # The seventh made a leader without voters repeat its event after any outage.
-FIRST, SECOND, THIRD, FOURTH, FIFTH, _, SEVENTH, *_ = RELEASES.values()
+# The twelfth added the guard against a lost key variable, and the reports of failing watches.
+FIRST, SECOND, THIRD, FOURTH, FIFTH, _, SEVENTH, _, _, _, _, TWELFTH, *_ = RELEASES.values()
 
 
 def since(oldest: Programs) -> tuple[Programs, ...]:
