@@ -39,7 +39,7 @@ groups:
           action: "`muster doctor --all` shows how it went. Start its agent, run `muster evict NAME`, or silence the alert by its label `member`."
 
       - alert: MusterMembersMissing
-        # Members that left gracefully do not count as missing. The peak is forgotten after an hour,
+        # Members that are listed as left do not count as missing. The peak is forgotten after an hour,
         # so the last part keeps the alert firing while more members are failed than alive.
         expr: >-
           muster_members{status="alive"} < 0.5 * max_over_time(muster_members{status="alive"}[1h])
@@ -55,7 +55,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has lost more than half of its members"
-          description: "The agent sees {{ $value }} alive members, fewer than half of its earlier peak. Members that have left do not count as missing."
+          description: "The agent sees {{ $value }} alive members, fewer than half of its earlier peak. Removing most hosts also raises this alert."
           action: "If few agents report this, check their network. If all do, look for an outage or partition with `muster doctor`."
 
       - alert: MusterMemberFlapping
@@ -75,7 +75,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} sees many suspected members"
-          description: "{{ $value }} suspicions in 5 minutes, more than half the member count."
+          description: "{{ $value }} suspicions in 5 minutes, which is many for this cluster."
           action: "`muster history` shows the reporters. A single reporter is isolated or short of CPU. Many reporters indicate packet loss."
 
       - alert: MusterQuorumLost
@@ -115,8 +115,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} leaders"
-          description: "With voters, there are two sets of voters, as can happen after a recovery, or a voter's data directory was copied. Without voters, the network is partitioned. Two clusters in one Prometheus job also raise this alert."
-          action: "Run `muster leader` on each leader and compare mode, term and voters. With voters, stop the work of the one with the lower term. Without voters, repair the network."
+          description: "A leader in view mode may just be cut off. Otherwise there are two sets of voters, as can happen after a recovery, or a voter's data directory was copied. Two clusters in one Prometheus job also raise this alert."
+          action: "Run `muster leader` on each leader and compare mode, term and voters. If one is in view mode, repair the network. Otherwise stop the work of the one with the lower term."
 
       - alert: MusterViewDisagreement
         expr: max by (job) (muster_view_fingerprint) != min by (job) (muster_view_fingerprint)
@@ -136,7 +136,7 @@ groups:
           severity: warning
         annotations:
           summary: "Gossip to {{ $labels.instance }} is {{ $value }} s overdue"
-          description: "Gossip is not reaching this agent, so its members, events and rings are stale."
+          description: "Gossip has stopped reaching this agent, so its members, events and rings are stale. A restart ends the alert even if the fault remains."
           action: "Run `muster trace` on another agent and `muster doctor` on this one. Check its firewall (UDP 7946) and CPU."
 
       - alert: MusterRingDisagreement
@@ -165,7 +165,7 @@ groups:
           severity: warning
         annotations:
           summary: "A client of {{ $labels.instance }} lost a lock"
-          description: "A lease ended without a release, because it was revoked, or its holder was killed, paused or cut off from the leader."
+          description: "A client lost a lock. A crash of its agent or host does not raise this alert."
           action: "`muster history` on the host names the lock and the reason. A longer TTL survives longer outages."
 
       - alert: MusterLockRefused
@@ -174,7 +174,7 @@ groups:
           severity: warning
         annotations:
           summary: "Requests about locks or jobs from {{ $labels.instance }} were refused"
-          description: "A limit is reached, or clocks disagree. A command or a scheduled job did not run."
+          description: "The leader refused a lock or a job, because of a limit or because clocks disagree."
           action: "`muster doctor` on the host shows the error. Compare `muster locks` with the limits in docs/limits.md."
 
       - alert: MusterHookStopped
@@ -199,7 +199,7 @@ groups:
         annotations:
           summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} has {{ $value }} dead letters"
           description: "Events used up their retries."
-          action: "Run `muster hooks list --dead`, remove overtaken letters, fix the command, then run `muster hooks replay HOOK --all`."
+          action: "Run `muster hooks list --dead`, remove obsolete letters, fix the command, then run `muster hooks replay HOOK --all`."
 
       - alert: MusterHookEventsLost
         expr: sum by (job, instance, hook) (increase(muster_hook_events_total{fate="lost"}[15m])) > 0
