@@ -5,7 +5,7 @@
     for member in muster.members(): print(member["Name"], member["Status"])
     ring = muster.LiveRing()                            # a local copy, kept current
     if ring.now().is_mine("user:42"): ...
-    for news in muster.Watch("member-failed"): ...      # every change, once and in order
+    for news in muster.Watch("member-failed"): ...      # each recorded change, once and in order
     with muster.lead("scheduler") as lead:              # waits until this host leads
         while lead.left() > 0.1: schedule_one(lead.term)
     with muster.lock("backup", limit=3) as lock:        # waits for one of three slots, on any member
@@ -244,7 +244,10 @@ def leader(path=None, patience=10.0):
 
 
 class Watch:
-    """Every change, once and in order, over restarts of the agent; and, with a cursor that you keep, over your own.
+    """Delivers each change in the agent's history once and in order, across restarts of the agent.
+
+    If you save `cursor`, this also holds across restarts of your program. The history itself can lack changes, as
+    after a full disk. To learn of missed user events, add "gap" to `on`.
 
     on: which events, as for a hook ("member-failed, user:deploy"); empty: all. after: a cursor or the number of a change: what
     follows it; "0": all that is kept; empty: what happens from now on.
@@ -532,7 +535,7 @@ class LiveRing:
 
     @property
     def trouble(self):
-        """Why it may be out of date; empty: it is not."""
+        """Why the ring may be stale, or "" if no problem is known. The old ring outlasts a reconnect by 3 s."""
         return self._here().line.trouble
 
     def close(self):
@@ -1344,7 +1347,8 @@ def lock(name: str, limit: int = 1, ttl: "int | None" = None, timeout: "float | 
 
     ttl: the lease in whole seconds, from 2 to 60; None selects the cluster's default.
     Raises TimeoutError after `timeout` seconds. With timeout=0, it does so at once if all slots are taken, and otherwise after
-    a second. Works on any member of a cluster with voters. Needs root, the daemon's user or a user in app_users or lock_users.
+    a second. The cluster needs voters. Needs root, the daemon's user or a user in app_users or lock_users.
+    Losing the lock does not stop your code, so work in short steps and check left() before each.
     """
     if limit < 1:
         raise RefusedError(f"invalid limit {limit}: a lock needs at least one slot")

@@ -3,6 +3,9 @@
 # They wrap the muster command and return its exit codes: 0 success, 1 error, 2 usage error,
 # 3 timeout, 4 the answer is no. muster_watch survives a restart of the agent. Queries fail while
 # the agent is down. See docs/clients.md for examples.
+#
+# A bash function that you pass as a COMMAND to muster_watch, muster_as_leader or muster_lock runs in a
+# new bash. Export the variables that it needs, and put `set -e` inside it.
 # shellcheck shell=sh
 
 # muster_members [OPTION...]: prints the names of the members that are up, one per line. Accepts the
@@ -117,6 +120,7 @@ muster_wait() {
 # muster_watch [--from SEQ] FILE EVENTS COMMAND [ARGUMENT...]: runs COMMAND for each event, in order.
 # EVENTS is "all" or a list such as member-failed,user:deploy. COMMAND gets MUSTER_EVENT, MUSTER_MEMBER
 # and the other variables in docs/hooks.md, and is retried if it fails. In bash it may be a function.
+# To learn of missed user events, add gap to EVENTS. COMMAND then gets MUSTER_EVENT=resync.
 #
 # FILE stores the position, so a restarted script resumes where it stopped. If FILE does not exist, the
 # watch starts at change SEQ (0 is the oldest), or at the next change if --from is not given.

@@ -132,7 +132,7 @@ struct LockInfo {
     std::string name;
     std::size_t limit = 0;
     std::vector<Holder> holders;       // sorted by slot
-    std::vector<std::string> waiters;  // their members, the next in line first
+    std::vector<std::string> waiters;  // their members, in the order of arrival
 };
 
 // A member receives a query if it matches both filters.
@@ -317,8 +317,9 @@ struct Gap {
 
 using News = std::variant<Change, Gap>;
 
-// Delivers every change once and in order, across restarts of the agent. If you save cursor(), this
-// also holds across restarts of your program.
+// Delivers each change in the agent's history once and in order, across restarts of the agent. If
+// you save cursor(), this also holds across restarts of your program. The history itself can lack
+// changes, as after a full disk. To learn of missed user events, add "gap" to the filter.
 class Watch {
 public:
     // `on` selects events with the same syntax as a hook ("member-failed, user:deploy"). An empty
@@ -427,7 +428,7 @@ struct LockOptions {
     std::chrono::seconds ttl = {};  // the lease, from 2 to 60 s; zero selects the cluster's default
 };
 
-// One slot of a named lock, which any member of a cluster with voters can hold. It lasts from
+// One slot of a named lock, which needs a cluster with voters. It lasts from
 // wait() until left() returns zero or the object is destroyed. It survives a change of leader and a
 // restart of the agent, if they take less than its TTL. Once it is lost, it stays lost.
 //
