@@ -961,11 +961,11 @@ std::vector<Option> all_options() {
          with_flag(FlagGroup::Election, "",
                    "vote and run in leader elections; requires a data directory")},
         {"", "expect", number_field<&ElectionConfig::expect>(1, election::max_voters, show_expect),
-         "Bootstrap the voter set once this many agents with `voter` and the same `expect` have "
-         "joined. It requires `voter`. An agent that knows of an existing voter set becomes a "
-         "spare instead. New hosts do not learn of voters that have failed or left, so they can "
-         "create a second set while all voters are down.",
-         with_flag(FlagGroup::Election, "N", "bootstrap the voter set once N voters have joined")},
+         "The number of voters to bootstrap with. Use the same value on all of them. It requires "
+         "`voter`. An agent that knows of an existing voter set becomes a spare instead. New hosts "
+         "do not learn of voters that have failed or left, so they can create a second set while "
+         "all voters are down.",
+         with_flag(FlagGroup::Election, "N", "the number of voters to bootstrap with")},
         {"election", "mode", text_field<&ElectionConfig::mode, parse_election_mode>(),
          "With `quorum`, a majority of the voters elects at most one leader. With `view`, each "
          "agent picks a leader from its own member list, so agents may disagree. `off` disables "
