@@ -250,8 +250,8 @@ std::vector<Option> with_check_options(const char* section, std::vector<Option> 
         {section,
          "rise",
          {Number},
-         "For the same checks, the passes in a row that bring the instance up again. From 1 to "
-         "100. Default: `2`."},
+         "For the same checks, the passes in a row that the instance needs to come up again. From "
+         "1 to 100. Default: `2`."},
         {section,
          "fall",
          {Number},

@@ -757,9 +757,9 @@ std::vector<Option> all_options() {
          with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
                    "address that other members connect to (default: automatic)")},
         {"", "join", list_field<&AgentConfig::seeds, parse_seeds>(),
-         "A list of seeds, each `HOST[:PORT]`, `:PORT` for an agent on this host, or the name of "
-         "an SRV record such as `_gossip._tcp.example.org`. Any member can be a seed, and all "
-         "hosts can share one list. The agent keeps retrying seeds that do not respond.",
+         "A list of seeds, each `HOST[:PORT]`, `:PORT` for 127.0.0.1, or the name of an SRV record "
+         "such as `_gossip._tcp.example.org`. Any member can be a seed, and all hosts can share "
+         "one list. The agent keeps retrying seeds that do not respond.",
          with_flag(FlagGroup::Cluster, "HOST[:PORT]",
                    "join the cluster through this seed (repeatable)")},
         {"", "join_command", join_command_value(),
@@ -779,7 +779,8 @@ std::vector<Option> all_options() {
         {"", "api",
          with_default(default_socket_path, text_field<&ApiConfig::path, parse_socket_path>()),
          "The path of the Unix socket for clients, at most 107 bytes. A user other than root "
-         "defaults to `$XDG_RUNTIME_DIR/muster.sock` if that variable is set.",
+         "defaults to `$XDG_RUNTIME_DIR/muster.sock` if that variable is set. A `musterd-hook@` "
+         "unit needs any other path in `MUSTER_API`.",
          with_flag(FlagGroup::Clients, "PATH", "Unix socket for muster and the client libraries")},
         {"", "app_users", list_field<&Settings::app_users>(),
          "Users, and groups written as `@NAME`, who may set this member's tags, send user events, "
@@ -802,16 +803,16 @@ std::vector<Option> all_options() {
         {"", "remote_access", text_field<&AgentConfig::remote_access, parse_remote_access>(),
          "What this agent does for commands that are run on other members. With `read`, it reports "
          "its findings and the output of its checks. With `change`, it can also be drained, its "
-         "instances can be drained and tagged, and as the leader it resigns or changes the voters. "
-         "With `none`, it refuses all of these, so `muster doctor --all` on other members reports "
-         "a problem. Other members' events and queries run its hooks in any case."},
+         "instances can be drained and tagged, and as the leader it accepts commands sent with "
+         "--forward. With `none`, it refuses all of these, so `muster doctor --all` on other "
+         "members reports a problem. Other members' events and queries run its hooks in any case."},
         {"", "serf_stats", bool_field<&ApiConfig::serf_stats>(),
          "Send Serf's clients only the five sections of `stats` that Serf has, because some of "
          "them cannot decode more."},
         {"", "http_addr", http_addr_value(),
          "Serve metrics, health checks, JSON and the web page on this address. The default port is "
          "7374. The server is read-only and has no authentication, so any client that reaches it "
-         "can read members, tags and history.",
+         "can read most of the cluster's state, including member data and event payloads.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "serve metrics, JSON and the web page (default port: 7374)")},
         {"", "http_socket",
@@ -851,7 +852,8 @@ std::vector<Option> all_options() {
          "balance clients that sort addresses, as glibc does."},
         {"", "extra_instances", bool_field<&NodeConfig::extra_instances>(),
          "Allow up to 256 instances of services, even if their tags do not fit. Rings, picks by "
-         "key and older agents ignore the instances without a tag."},
+         "key and older agents ignore the instances without a tag. After setting it, stop and "
+         "start the agent instead of restarting it."},
         {"", "prefer_tag", text_field<&services::RoutingConfig::prefer_tag, parse_prefer_tag>(),
          "The name of a tag, such as `zone`. Instances on members that share this host's value get "
          "its traffic while any of them is healthy. The others are backups, which Consul's API "
@@ -898,7 +900,7 @@ std::vector<Option> all_options() {
          "The directory for state that survives a restart. It is created if missing, and only one "
          "agent can use it. `$STATE_DIRECTORY`, which the packaged unit sets, replaces the "
          "default. Without that variable, the agent of a user other than root is ephemeral by "
-         "default.",
+         "default. The packaged unit needs `ReadWritePaths=` for any other directory.",
          with_flag(FlagGroup::Storage, "DIR",
                    "data directory (default for root: /var/lib/muster)")},
         {"", "ephemeral", bool_field<&Settings::ephemeral>(), "Keep no state across restarts.",
@@ -968,11 +970,13 @@ std::vector<Option> all_options() {
          with_flag(FlagGroup::Election, "N", "the number of voters to bootstrap with")},
         {"election", "mode", text_field<&ElectionConfig::mode, parse_election_mode>(),
          "With `quorum`, a majority of the voters elects at most one leader. With `view`, each "
-         "agent picks a leader from its own member list, so agents may disagree. `off` disables "
-         "elections. Defaults to `quorum` if there are voters, and to `view` otherwise."},
+         "agent picks a leader from its own member list, so agents may disagree. With `off`, this "
+         "agent names no leader, but others can still pick it. Use the same mode on all hosts. By "
+         "default, an agent uses `view` until it learns of a voter. To prevent that, set "
+         "`quorum`."},
         {"election", "timing", text_field<&ElectionConfig::timing, parse_election_timing>(),
          "The lease to bootstrap with: `standard` (800 ms), `steady` (5 s, for hosts that stall) "
-         "or `fast` (150 ms). `muster voters lease` changes it later."},
+         "or `fast` (150 ms)."},
         {"election", "voters", list_field<&ElectionConfig::list, parse_voters>(),
          "A list of at most 9 member names to bootstrap with, instead of `expect`. It requires "
          "`voter`."},
@@ -984,24 +988,25 @@ std::vector<Option> all_options() {
          "every live agent has this key set."},
         {"election", "replace_after", duration_field<&ElectionConfig::replace_after>(),
          "Let the leader replace a voter that has failed or left with a spare, once the voter has "
-         "been silent for this long. By default, silence alone never replaces a voter. A spare "
-         "must first have responded to the current leader for 30 s, so check with `muster wait "
-         "--voters N`."},
+         "been silent for this long. By default, silence alone never replaces a voter, but `muster "
+         "force-leave` does. A spare must have first responded to the current leader at least 30 s "
+         "ago, so check with `muster wait --voters N`."},
         {"election", "cluster", text_field<&ElectionConfig::cluster, parse_cluster_id>(),
          "Accept only the voter set with this id: 16 hex digits, as shown by `muster leader`. The "
          "agent then never bootstraps a set. An agent that already belongs to a voter set stays in "
          "it until `muster leader reset`."},
 
         {"journal", "keep", duration_field<&history::Retention::keep>(),
-         "How long changes are kept, unless the journal reaches `max_size` first. With the "
-         "default, a clock that jumps ahead deletes nothing if it is corrected within a day."},
+         "Changes are kept at least this long, unless the journal reaches `max_size` first. With "
+         "the default, a clock that jumps ahead deletes nothing if it is corrected within a day."},
         // An empty journal already takes up most of the minimum size.
         {"journal", "max_size",
          size_field<&history::Retention::max_size>(std::uint64_t{64} << 10U,
                                                    std::uint64_t{1} << 40U),
-         "Size in bytes above which the oldest changes are deleted. Changes that a hook still "
-         "needs can keep the file larger. If you lower the limit, the next start shrinks the file, "
-         "which needs temporary space of up to twice the new limit in the data directory."},
+         "Approximate size in bytes above which the oldest changes are deleted. Changes that a "
+         "hook still needs can keep the file larger. If you lower the limit, the next start "
+         "shrinks the file, which needs temporary space of up to twice the new limit in the data "
+         "directory."},
 
         {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>(),
          "An agent that is still looking for its cluster reports readiness to systemd after this "
@@ -1016,12 +1021,12 @@ std::vector<Option> all_options() {
         {"swim", "indirect_checks", number_field<&SwimConfig::indirect_checks>(0, 64),
          "Members asked to probe indirectly."},
         {"swim", "retransmit_mult", number_field<&SwimConfig::retransmit_mult>(1, 64),
-         "Each update is sent this value * ceil(log10(N + 1)) times."},
+         "Each update is gossiped this value * ceil(log10(N + 1)) times."},
         {"swim", "suspicion_mult", number_field<&SwimConfig::suspicion_mult>(1, 64),
          "The minimum suspicion timeout is this value * max(1, log10(N)) * `probe_interval`."},
         {"swim", "suspicion_max_timeout_mult",
          number_field<&SwimConfig::suspicion_max_timeout_mult>(1, 64),
-         "The maximum suspicion timeout, as a multiple of the minimum."},
+         "The normal maximum suspicion timeout, as a multiple of the minimum."},
         {"swim", "push_pull_interval", duration_field<&SwimConfig::push_pull_interval>(),
          "Time between periodic exchanges of the full state; 0s disables them. It is scaled up "
          "above 32 members."},
@@ -1045,14 +1050,14 @@ std::vector<Option> all_options() {
         {"swim", "packet_budget", size_field<&SwimConfig::packet_budget>(1024, 65000),
          "Target size of a UDP packet in bytes."},
         {"swim", "dead_node_reclaim_time", duration_field<&SwimConfig::dead_node_reclaim_time>(),
-         "How long a member must be failed before another host may take its name. With 0s, the "
-         "name is free only after `gossip_to_the_dead_time`."},
+         "Frees a failed member's name after this long, if that is sooner than "
+         "`gossip_to_the_dead_time`; 0s disables this."},
         {"swim", "max_members", number_field<&SwimConfig::max_members>(2, 1048576),
          "Limit on the SWIM member table. Further members are rejected."},
         {"swim", "buddy_system", bool_field<&SwimConfig::buddy_system>(),
          "Notify a suspected member when probing it."},
         {"swim", "confirm_suspicions", bool_field<&SwimConfig::confirm_suspicions>(),
-         "Shorten the suspicion timeout as other members confirm the suspicion."},
+         "Wait longer for a suspicion that other members do not confirm."},
         {"swim", "broadcast_at_once", bool_field<&SwimConfig::broadcast_at_once>(),
          "Send new updates without waiting for the next gossip round."},
         {"swim", "exchange_floods", bool_field<&SwimConfig::exchange_floods>(),
@@ -1083,10 +1088,10 @@ std::vector<Option> all_options() {
 
         // The fields are documented in agent/core/cluster/config.h.
         {"cluster", "broadcast_timeout", duration_field<&ClusterConfig::broadcast_timeout>(),
-         "Timeout for broadcasting a leave, at least 1s."},
+         "Timeout for each of a leave's two broadcasts, at least 1s."},
         {"cluster", "leave_propagate_delay",
          duration_field<&ClusterConfig::leave_propagate_delay>(),
-         "How long a leaving agent keeps responding after that broadcast."},
+         "How long a leaving agent keeps responding after those broadcasts."},
         {"cluster", "reap_interval", duration_field<&ClusterConfig::reap_interval>(),
          "Time between checks for members to remove from the member list."},
         {"cluster", "recent_intent_timeout",
@@ -1104,8 +1109,8 @@ std::vector<Option> all_options() {
         {"cluster", "rejoin_after_leave", bool_field<&ClusterConfig::rejoin_after_leave>(),
          "Reconnect to the saved members at startup, even after a graceful leave."},
         {"cluster", "retry_first", duration_field<&ClusterConfig::retry_first>(),
-         "Interval between attempts to reconnect to a member in the first ten minutes after its "
-         "failure. With over 16 live members, it is scaled by their number."},
+         "Longest interval between attempts to reconnect to a member in the first ten minutes "
+         "after its failure. With over 16 live members, it is scaled by their number."},
         {"cluster", "retry_max", duration_field<&ClusterConfig::retry_max>(),
          "Maximum interval between reconnect attempts."},
         {"cluster", "seed_retry_max", duration_field<&ClusterConfig::seed_retry_max>(),
@@ -1116,7 +1121,7 @@ std::vector<Option> all_options() {
         {"cluster", "query_buffer", number_field<&ClusterConfig::query_buffer>(1, 65536),
          "Lamport times remembered to deduplicate queries."},
         {"cluster", "queue_max", number_field<&ClusterConfig::queue_max>(16, 1048576),
-         "Limit on messages queued for broadcast."},
+         "Has no effect."},
         {"cluster", "user_event_size_limit",
          size_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling),
          "Size limit in bytes for the user events that this agent sends, including their name and "
@@ -1140,8 +1145,8 @@ std::vector<Option> all_options() {
          bool_field<&ClusterConfig::name_conflict_resolution>(),
          "Exit if another host claims this member's name and most members side with it."},
         {"cluster", "hold_out", bool_field<&ClusterConfig::hold_out>(),
-         "Report a member that keeps failing as failed until it has been healthy for at least "
-         "`hold_time`; see limits.md."},
+         "Report a member that keeps failing as failed until it is stable; see `hold_time` and "
+         "limits.md."},
         {"cluster", "hold_time", duration_field<&ClusterConfig::hold_time>(),
          "How long a held-out member must stay healthy. Use at most 10m. The agent may extend a "
          "shorter hold up to 50 seconds, and uses at most 55 seconds for a member that keeps "
@@ -1149,9 +1154,9 @@ std::vector<Option> all_options() {
         {"cluster", "max_queries", number_field<&ClusterConfig::max_queries>(1, 1048576),
          "Limit on open queries, applied separately to outgoing and incoming ones."},
         {"cluster", "max_members", number_field<&ClusterConfig::max_members>(2, 1048576),
-         "Limit on the member list, including failed and left members."},
+         "Above this many members, those that have failed or left are forgotten early."},
         {"cluster", "max_remembered", number_field<&ClusterConfig::max_remembered>(0, 1048576),
-         "Limit on failed members to reconnect to."},
+         "Limit on failed members to reconnect to; 0 acts as 1."},
         {"cluster", "max_data_size",
          size_field<&data::Config::max_cluster_size>(std::uint64_t{1} << 20U, 1073741824),
          "Limit in bytes on this agent's copies of member data. Beyond it, keys are dropped before "

@@ -211,8 +211,9 @@ const std::vector<Option>& provide_options() {
             {"provide",
              "address",
              {Text},
-             "The instance's IP address, or a host name, which the agent looks up every 30 s. "
-             "Defaults to the advertised address."},
+             "The instance's IP address, or a host name, which the agent looks up every 30 s. A "
+             "name should have one IP address, and not be `localhost`. Defaults to the advertised "
+             "address."},
             {"provide",
              "weight",
              {Number},
@@ -225,8 +226,8 @@ const std::vector<Option>& provide_options() {
             {"provide",
              "consul_name",
              {Text},
-             "The service's name in Consul's API, such as `node_exporter` for `node-exporter`. "
-             "Defaults to `name`."},
+             "Another spelling of `name` for Consul's API, such as `node_exporter` for "
+             "`node-exporter`. Defaults to `name`."},
             {"provide",
              "consul_id",
              {Text},

@@ -92,9 +92,9 @@ const std::vector<Option>& ring_options() {
         {"ring",
          "settle",
          {Time},
-         "How long membership must be stable before the ring changes, at most 1m. Constant changes "
-         "delay the ring by at most five times this value. A member that leaves is removed at "
-         "once. Default: `3s`."},
+         "How long membership must normally be stable before the ring changes, at most 1m. "
+         "Constant changes delay the ring by at most five times this value. A member that leaves "
+         "is removed at once. Default: `3s`."},
         {"ring",
          "service",
          {Text},
