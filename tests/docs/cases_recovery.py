@@ -6,7 +6,7 @@ import json
 import re
 
 from harness.waiting import check, check_equal, holds_for
-from recipes import block, impatient, paste, scene
+from recipes import block, impatient, paste, scene, text_after
 
 KEYRING = "/var/lib/muster/keyring"
 VOTER_FILE = "/etc/muster/conf.d/voter.toml"
@@ -93,6 +93,66 @@ def a_new_admin_key_locks_out_a_host_that_has_failed(hosts):
 @scene("place 3 invited")
 def a_new_admin_key_locks_out_a_host_that_has_left(hosts):
     replace_the_admin_key(hosts, "left")
+
+
+# ---- An evicted host whose agent still runs ----
+
+GOSSIP_SECONDS = 5  # A shared setting reaches every member well within this time.
+
+
+def release(hosts, name):
+    return hosts.must(name, "muster kv get release").strip()
+
+
+def check_the_setting_is_kept(hosts, names):
+    for name in names:
+        hosts.until(name, "muster kv get release")
+    holds_for(lambda: all(release(hosts, name) == "v7" for name in names), GOSSIP_SECONDS,
+              lambda: f"the hosts have the values {[release(hosts, name) for name in names]}")
+
+
+@scene("place 3 invited")
+def a_host_that_missed_a_new_admin_key_brings_no_setting_of_the_evicted_host(hosts):
+    heading = "If the admin key is lost or stolen"
+    hosts.must("n1", "muster kv put release v7 --wait")
+    take_down(hosts, "n2", "left")
+    follow(hosts, "n1", block("security.md", heading, "muster init"))
+    follow(hosts, "n1", block("security.md", heading, "muster evict"))
+    hosts.must("n3", "muster kv put release forged")
+    hosts.perform("start n2")
+    hosts.until("n2", "muster kv get release | grep forged")
+
+    # The page either refers to the steps that readmit a host, or leaves the reader with its own.
+    readmits = "(#readmit-a-host)" in text_after("security.md", heading).split("\n#")[0]
+    steps = block("security.md", "Readmit a host" if readmits else heading, "muster invite")
+    follow(hosts, "n1", steps.replace("n3", "n2"))
+    for name in ("n1", "n2"):
+        hosts.until(name, "muster wait --member n1=alive --member n2=alive --timeout 1s")
+    check_the_setting_is_kept(hosts, ("n1", "n2"))
+    check_locked_out(hosts, "n3")
+
+
+@scene("place 3 invited")
+def a_downgrade_does_not_let_an_evicted_host_back_in(hosts):
+    """The evicted n1 is the only seed in n2's identity."""
+    hosts.must("n3", "muster kv put release v7 --wait")
+    hosts.perform("copy n1 n3 muster-admin.key")
+    hosts.until("n3", """muster hosts --json | jq -e 'all(.hosts[]; .state == "current")'""")
+    hosts.must("n3", "muster evict n1")
+    hosts.must("n1", "muster kv put release forged")
+
+    # At first n2 reaches only n1. Otherwise n3 could be the first to give it a host list.
+    hosts.perform("cut n3")
+    agent = hosts.must("n2", "cat /run/musterd.pid").strip()
+    steps = block("upgrade.md", "Downgrade", "find").replace("--members 3 --leader --voters 3", "--members 2")
+    pasted, _ = hosts.begin("n2", steps)
+    hosts.until("n2", f"test $(cat /run/musterd.pid) != {agent} && muster info")
+    holds_for(lambda: statuses(hosts, "n2").get("n1") != "alive", GOSSIP_SECONDS, "the evicted n1 has joined n2")
+
+    hosts.perform("heal")
+    check_equal(pasted.wait(60), 0, "the exit code of the steps")
+    check_equal(statuses(hosts, "n2"), {"n2": "alive", "n3": "alive"}, "the members")
+    check_the_setting_is_kept(hosts, ("n2", "n3"))
 
 
 # ---- Two hosts with one name ----
@@ -320,7 +380,9 @@ def readmit_a_host(hosts, status):
     check_locked_out(hosts, "n3")
     hosts.until("n1", "(muster doctor || true) | grep 'cannot be decrypted'")
     hosts.until("n3", """(muster doctor || true) | grep "this host is not in the cluster's host list" """)
+    hosts.must("n3", "systemctl disable musterd")  # "Remove a host" does that.
     follow(hosts, "n1", block("security.md", "Readmit a host"))
+    hosts.must("n3", "systemctl is-enabled musterd")
     wait_until_all_are_alive(hosts)
     hosts.until("n1", "muster keys status")
 

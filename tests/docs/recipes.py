@@ -27,11 +27,14 @@ def scene(place):
     return register
 
 
+def text_after(page, heading):
+    text = pathlib.Path(ROOT, "docs", page).read_text()
+    return re.split(rf"(?m)^#+ {re.escape(heading)}$", text)[1]
+
+
 def block(page, heading, word=""):
     """Returns the page's first code block after the heading that contains `word`."""
-    text = pathlib.Path(ROOT, "docs", page).read_text()
-    section = re.split(rf"(?m)^#+ {re.escape(heading)}$", text)[1]
-    return next(each for each in re.findall(r"(?ms)^```.*?\n(.*?)^```", section) if word in each)
+    return next(each for each in re.findall(r"(?ms)^```.*?\n(.*?)^```", text_after(page, heading)) if word in each)
 
 
 def impatient(text):

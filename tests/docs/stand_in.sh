@@ -4,6 +4,7 @@
 set -u
 pid_file=/run/musterd.pid
 log=/var/log/musterd.log
+enabled=/etc/musterd.enabled
 unit=/mnt/systemd/musterd.service.in
 
 running() { [ -e "$pid_file" ] && kill -0 "$(cat "$pid_file")" 2>/dev/null; }
@@ -72,8 +73,9 @@ case $verb in
     restart | try-restart) end "${restart_signal:-TERM}" && start ;;
     reload) reload ;;
     kill) end "$signal" ;;
-    enable) [ -z "$now" ] || start ;;
-    disable) [ -z "$now" ] || end TERM ;;
+    enable) touch "$enabled" && { [ -z "$now" ] || start; } ;;
+    disable) rm -f "$enabled" && { [ -z "$now" ] || end TERM; } ;;
+    is-enabled) [ -e "$enabled" ] ;;
     daemon-reload) ;;
     status | is-active)
         if running; then echo active; else echo inactive; exit 3; fi ;;
