@@ -169,13 +169,16 @@ def check_headers(text):
     """Returns the mail's Message-ID."""
     mail = email.message_from_string(text)
     check_equal(mail.keys(), ["From", "To", "Date", "Message-ID", "Subject"], "the headers")
-    check(re.fullmatch(r"<[0-9a-f-]{36}@example\.com>", mail["Message-ID"]), f"an invalid Message-ID in: {text}")
+    check(re.fullmatch(r"<[0-9a-f]{32}@example\.com>", mail["Message-ID"]), f"an invalid Message-ID in: {text}")
     return mail["Message-ID"]
 
 
 @scene("place 2 invited")
 def each_mail_has_its_own_message_id_whatever_the_time_and_the_names(hosts):
-    """The clock stands still, and both hosts use the same names, so neither can make the IDs differ."""
+    """The clock stands still, and both hosts use the same names, so neither can make the IDs differ.
+
+    The hooks see only the processes in /proc, as under a unit with ProcSubset=pid.
+    """
     names = ["two words", "a>b@c", "$(touch /mnt/ran)`touch /mnt/ran`", "a\nBcc: b@example.com\r\n.\nQUIT\nEND"]
     recipes = {"mail": block("alerts.md", "Send one mail for the cluster"),
                "absent": block("alerts.md", "Report a host that does not return")}
@@ -190,6 +193,7 @@ def each_mail_has_its_own_message_id_whatever_the_time_and_the_names(hosts):
         hosts.begin(host, "python3 /mnt/mail_server.py /mnt/mail")
         hosts.write(host, "/usr/local/bin/date", '#!/bin/sh\nexec /bin/date -d @1800000000 "$@"\n')
         hosts.until(host, "chmod +x /usr/local/bin/date; ss -ltn | grep 127.0.0.1:25")
+        hosts.must(host, "mount -t proc -o subset=pid proc /proc")
         for hook, recipe in recipes.items():
             hosts.write(host, f"/etc/muster/conf.d/{hook}.toml", recipe)
             hosts.must(host, "muster reload")
