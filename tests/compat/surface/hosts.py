@@ -45,6 +45,16 @@ def collect_identity_option(voter: SingleVoter, agent: MusterAgent) -> None:
             voter.surface.add(f"{name} with {kind} file", f"exit {done.returncode}")
 
 
+def collect_used_directory(voter: SingleVoter, identity: str) -> None:
+    """Enrols a stopped host whose data directory an agent has used."""
+    used = voter.cluster.add("muster", "used", data=True).start()
+    used.terminate()
+    done = used.cli("enrol", f"--identity={identity_of(used)}", f"--data-dir={data_of(used)}", input=identity,
+                    timeout=COMMAND_LIMIT)
+    voter.surface.add("exit code of enrol --data-dir with a used directory", done.returncode)
+    voter.surface.add("enrol --data-dir names a used directory on standard error", str(data_of(used)) in done.stderr)
+
+
 def collect_enrolment(voter: SingleVoter) -> None:
     surface, other = voter.surface, voter.cluster.add("muster", "b", data=True, profile="lan")
     add_command(surface, voter.a, "invite b --admin-key=-", stdin=admin_key(voter.a).read_text())
@@ -52,6 +62,7 @@ def collect_enrolment(voter: SingleVoter) -> None:
     add_command(surface, other, "enrol --identity={identity}", "damaged identity", identity[:-9])
     add_command(surface, other, "enrol --identity={identity}", stdin=identity)
     add_command(surface, other, "enroll --identity={identity} --force", stdin=identity)
+    collect_used_directory(voter, identity)
     collect_identity_option(voter, other)
     Admin.use_identity(other)
     other.start().json("wait", "--members=2", "--timeout=15s")

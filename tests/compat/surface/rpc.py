@@ -5,6 +5,7 @@ from typing import Any
 
 from harness.agents import MusterAgent
 from harness.cases import Run
+from harness.recorder import hook
 
 from .items import TYPES, Surface
 from .programs import DEADLINE, KEY, OTHER_KEY
@@ -217,6 +218,13 @@ def collect_gap(scenario: Scenario, surface: Surface) -> None:
         api.wait_for_record("watch", api.seq, "Done", True)
 
 
+def collect_hook_warning(scenario: Scenario, surface: Surface) -> None:
+    """Adds the reply to the test of a hook whose filter matches no member."""
+    agent = scenario.cluster.add("muster", config=hook("unmatched", "member-failed", shell="true", member="x")).start()
+    for encoding in ENCODINGS:
+        Connection(scenario, surface, encoding, agent).call("hooks-test", {"Hook": "unmatched"})
+
+
 STAGES = {"alone": alone, "healthy": healthy, "suspect": suspect, "no quorum": no_quorum, "recovered": recovered}
 
 
@@ -238,3 +246,4 @@ def collect(run: Run, surface: Surface) -> None:
         api.call("leader-reset", {"Force": True})
         collect_standalone(scenario, surface, api.encoding)
     collect_gap(scenario, surface)
+    collect_hook_warning(scenario, surface)
