@@ -75,7 +75,7 @@ void DataController::read(api::DataRequest request, ReadDone done) {
     const Node& node = driver_.node();
     if (request.local)
         request.member = node.name();
-    if (request.member != node.name() && !node.has_joined()) {
+    if (request.member != node.name() && !has_view(node.start_phase())) {
         return done(Error{
             "not joined yet: this agent does not know other members' data (see `muster doctor`)",
             ErrorCode::NotJoined});

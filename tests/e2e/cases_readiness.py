@@ -125,3 +125,16 @@ def services_are_served_at_the_moment_of_readiness_although_a_former_peer_is_dow
     running.kill()
     holds_for(lambda: get(late, "healthz/ready")[0] == get(late, "v1/services")[0] == 200, 10,
               "the agent stays ready while it loses its last peer")
+
+
+@case(budget=90, needs="muster")
+def a_new_agent_that_serves_its_own_services_lists_no_data_until_it_has_joined(run):
+    cluster = run.cluster()
+    seed = cluster.add("muster")
+    new = cluster.add("muster", config=WEB, extra=[f"--join={seed.ip}"]).start()
+    wait_until(lambda: new.cli("pick", "web").returncode == 0, 30, "its own service")
+    check("not joined yet" in succeeds(new, "data", "list", code=1).stderr, "the error")
+    succeeds(new, "data", "set", "key", "own")
+    check_equal(succeeds(new, "data", "get", "key").stdout.strip(), "own", "its own value")
+    succeeds(seed.start(), "join", new.ip)
+    wait_until(lambda: new.cli("data", "list").returncode == 0, 30, "the list after the join")
