@@ -287,7 +287,7 @@ Result<Message> decode_message(BytesView bytes) {
         return Error{"election message: missing or invalid header"};
     if (bytes.size() > max_message_size)
         return Error{"election message: too large (" + std::to_string(bytes.size()) + " bytes)"};
-    if (octet(bytes[1]) != message_version && octet(bytes[1]) != annex_message_version) {
+    if (!is_known_version(octet(bytes[1]))) {
         return Error{"election message: version " + std::to_string(octet(bytes[1])) +
                      " is not supported (expected 1 or 2)"};
     }

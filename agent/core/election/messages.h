@@ -24,6 +24,9 @@ inline constexpr std::uint8_t message_version = 1;
 // The version of a message that concerns an annex. Agents that cannot store one drop it
 // (docs/internals/election.md, F27).
 inline constexpr std::uint8_t annex_message_version = 2;
+constexpr bool is_known_version(std::uint8_t version) {
+    return version == message_version || version == annex_message_version;
+}
 inline constexpr std::size_t annex_page_size = 1024;
 // Fits an Append with the largest record.
 inline constexpr std::size_t max_message_size = 1380;

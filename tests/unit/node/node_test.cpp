@@ -481,11 +481,14 @@ TEST_CASE("Node: an election message from a newer version is counted and ignored
     };
     REQUIRE(count() == 0);
     const std::size_t events = alone.events.size();
-    alone.collect(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x02\x01\x80", 5)));
+    alone.collect(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x03\x01\x80", 5)));
     CHECK(count() == 1);
     CHECK(alone.events.size() == events);
     // A current-version message for another cluster is not counted as an unknown type.
     alone.collect(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x01\x01\x80", 5)));
+    CHECK(count() == 1);
+    // Neither is a message with the version of an annex.
+    alone.collect(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x02\x01\x80", 5)));
     CHECK(count() == 1);
 }
 
