@@ -125,8 +125,12 @@ public:
                 out_.errors.emplace_back("restore needs a data directory (set --data-dir)");
             return std::move(out_);
         }
-        load_identity();
-        load_keys();
+        if (out_.action == LoadedConfig::Action::Rehearse) {
+            make_up_key();
+        } else {
+            load_identity();
+            load_keys();
+        }
         load_consul_token();
         if (out_.errors.empty())
             out_.errors = validate_settings(out_.settings, origins_, options_);
@@ -473,6 +477,14 @@ private:
         out_.files_read.push_back(path);
     }
 
+    // A rehearsal must not depend on this host's secrets or data directory. It only needs to know
+    // whether the configuration encrypts the gossip.
+    void make_up_key() {
+        Settings& s = out_.settings;
+        if (s.agent.keyring.empty() && !(s.agent.keyring_file.empty() && s.identity_file.empty()))
+            (void)s.agent.keyring.install(*swim::Key::from_bytes(std::string(32, 'k')));
+    }
+
     void load_keys() {
         Environment recording = environment_;
         for (const auto reader : {&Environment::read_keyring, &Environment::read_credential}) {
@@ -541,10 +553,11 @@ private:
                 s.agent.data_dir = std::string_view(state_directory)
                                        .substr(0, std::string_view(state_directory).find(':'));
                 origins_["data_dir"] = {Source::Environment, "STATE_DIRECTORY", 0};
-            } else if (environment_.is_root) {
+            } else if (environment_.is_root || out_.action == LoadedConfig::Action::Rehearse) {
+                // A rehearsal never opens the directory, and must not depend on who runs it.
                 s.agent.data_dir = os::service_data_dir;
-            } else {  // a rehearsal must not depend on the user who runs it
-                s.ephemeral = out_.action != LoadedConfig::Action::Rehearse;
+            } else {
+                s.ephemeral = true;
             }
         }
         if (s.ephemeral && refuses_ephemeral) {

@@ -25,6 +25,8 @@ struct FirstHost {
         };
         environment.host_name = "host";
         environment.is_root = is_root;
+        if (std::string_view(action) == "rehearse")
+            return muster::load({action, "--config", config}, environment);
         if (config.empty())
             return muster::load({action}, environment);
         return muster::load({"--config", config, "--data-dir", os::service_data_dir, action},
@@ -80,4 +82,19 @@ TEST_CASE_METHOD(FirstHost, "load: root is warned if --validate leaves out the s
     CHECK(load(os::service_config_file).warnings.empty());
     files.erase(os::service_config_file);
     CHECK(load("").warnings.empty());
+}
+
+TEST_CASE_METHOD(FirstHost, "load: a rehearsal needs no identity, keyring or data directory") {
+    is_root = GENERATE(true, false);
+    const auto [config, is_encrypted] = GENERATE(table<std::string, bool>({
+        {"", false},
+        {"voter = true\nexpect = 3", false},
+        {"identity = '/missing'", true},
+        {"keyring = '/var/lib/muster/keyring'", true},
+    }));
+    files[os::service_config_file] = config;
+    const LoadedConfig loaded = load(os::service_config_file, "rehearse");
+    CHECK(loaded.errors == std::vector<std::string>{});
+    CHECK_FALSE(loaded.settings.agent.node.identity);
+    CHECK(loaded.settings.agent.keyring.empty() != is_encrypted);
 }
