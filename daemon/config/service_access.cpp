@@ -12,6 +12,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/service_paths.h"
 #include "daemon/config/files.h"
+#include "daemon/config/spec_warnings.h"
 #include "swim/base/lookup.h"
 
 namespace muster {
@@ -26,18 +27,23 @@ struct ServiceUser {
     uid_t uid;
     gid_t gid;
 
-    // Asks the kernel in a child process, so that groups, ACLs and links all count. Returns false
-    // if the check itself fails.
-    bool is_denied(const fs::path& path, int mode) const {
+    // Returns the result of `check` in a child process of this user, so that groups, ACLs and links
+    // all count. Returns false if that process cannot be set up.
+    template <class Check>
+    bool finds(const Check& check) const {
         const pid_t child = fork();
         if (child == 0) {
             const bool is_user =
                 initgroups(service_account, gid) == 0 && setgid(gid) == 0 && setuid(uid) == 0;
-            _exit(is_user && access(path.c_str(), mode) != 0 && errno == EACCES ? 1 : 0);
+            _exit(is_user && check() ? 1 : 0);
         }
         int status = 0;
         return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) &&
                WEXITSTATUS(status) == 1;
+    }
+
+    bool is_denied(const fs::path& path, int mode) const {
+        return finds([&] { return access(path.c_str(), mode) != 0 && errno == EACCES; });
     }
 
     // Returns the first directory on the way to `path` that the user cannot enter, or else `path`.
@@ -67,6 +73,29 @@ std::string unreadable_warning(const fs::path& path, bool is_keyring) {
                        service_account, name, remedy);
 }
 
+// Names only the programs that root can execute, because loading has warned about the others.
+std::vector<std::string> program_warnings(const AgentConfig& agent, const Environment& root,
+                                          const ServiceUser& user) {
+    Environment service;
+    service.variable = root.variable;
+    service.check_program = [&](const std::string& program, const std::string& search_path) {
+        const auto fails = [&] { return root.check_program(program, search_path) != 0; };
+        return !fails() && user.finds(fails) ? EACCES : 0;
+    };
+    std::vector<std::string> warnings;
+    for (const hooks::Spec& spec : agent.hooks)
+        warn_about_program(spec, service, warnings);
+    for (const services::Spec& spec : agent.services)
+        warn_about_program(spec, service, warnings);
+    for (std::string& warning : warnings) {
+        warning = fmt::format(
+            "{} for the user {}, which runs musterd.service (check the permissions of the file and "
+            "its directories)",
+            format::printable(warning), service_account);
+    }
+    return warnings;
+}
+
 }  // namespace
 
 std::vector<std::string> service_access_warnings(const LoadedConfig& loaded,
@@ -92,7 +121,7 @@ std::vector<std::string> service_access_warnings(const LoadedConfig& loaded,
         if (!is_credential && std::none_of(arguments.begin(), arguments.end(), names_file))
             files.push_back(file);
     }
-    std::vector<std::string> warnings;
+    std::vector<std::string> warnings = program_warnings(loaded.settings.agent, environment, user);
     for (const std::string& file : files) {
         const fs::path path = fs::absolute(file, error);
         if (!user.is_denied(path, R_OK))

@@ -9,7 +9,8 @@
 
 namespace muster {
 
-// Returns a warning for each file or directory of `loaded` that the service's user cannot read.
+// Returns a warning for each file or directory of `loaded` that the service's user cannot read,
+// and for each program of a hook or a check that root can execute but that user cannot.
 // Checks only if this process runs as root, that user exists, and the configuration is in
 // /etc/muster. Files that only `arguments` name are skipped, because the service does not get them.
 //

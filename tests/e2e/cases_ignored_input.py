@@ -1,6 +1,7 @@
 """Input that the agent ignores is reported."""
 import json
 import re
+import shlex
 from pathlib import Path
 
 from harness.agents import BINARIES, ROOT, run_in
@@ -74,20 +75,38 @@ def the_hook_unit_reports_shell_syntax_in_its_environment_file(run):
         check(cause in log() and "secret" not in log(), f"the log for {line}: {log()}")
 
 
-@case(needs="root")
-def validate_warns_if_the_service_cannot_read_a_file(run):
-    # Each call has its own /etc, in a mount namespace.
+def validate_as_installed(change: str) -> str:
+    """Returns the standard error of --validate after the shell command `change`. Each call has its own /etc."""
     install = """set -e; umask 022; mount -t tmpfs -o mode=755 tmpfs /etc
         echo muster:x:7946:7946::/:/bin/false >/etc/passwd
         printf 'muster:x:7946:\\nops:x:7947:muster\\n' >/etc/group
         mkdir -p /etc/muster/conf.d; cd /etc/muster; touch musterd.toml conf.d/a.toml"""
+    script = f'{install}; {change}; exec "$0" --config musterd.toml --ephemeral --validate'
+    done = run_in(None, "unshare", "-m", "sh", "-c", script, BINARIES["musterd"])
+    check_equal((done.returncode, done.stdout), (0, "configuration is valid\n"), f"the outcome: {done.stderr}")
+    return done.stderr
+
+
+@case(needs="root")
+def validate_warns_if_the_service_cannot_execute_a_program(run):
+    program, for_user = "/etc/muster/bin/p", [" for the user muster"]
+    provide = f'[[provide]]\nname = "web"\nport = 80\ncheck = "command"\nrun = ["{program}"]\n'
+    tables = {"hook 'h'": hook("h", "user", run=[program]), "health check of 'web'": provide}
+    for subject, table in tables.items():
+        install = f"mkdir bin; touch bin/p; chmod 755 bin/p; printf %s {shlex.quote(table)} >musterd.toml"
+        warning = f"{subject}: the program '{program}' is not executable"
+        for change, expected in (("chmod 744 bin/p", for_user), ("chmod 700 bin", for_user), ("chmod 644 bin/p", [""]),
+                                 ("chmod 750 bin/p; chgrp ops bin/p", []), (":", [])):
+            found = re.findall(re.escape(warning) + "([^,\n]*)", validate_as_installed(f"{install}; {change}"))
+            check_equal(found, expected, f"the warnings about {subject} after `{change}`")
+
+
+@case(needs="root")
+def validate_warns_if_the_service_cannot_read_a_file(run):
     keyring = """echo '["AAECAwQFBgcICQoLDA0ODw=="]' >keys; chmod 600 keys; echo 'keyring = "keys"' >musterd.toml"""
 
     def warnings(change: str) -> list:
-        script = f'{install}; {change}; exec "$0" --config musterd.toml --ephemeral --validate'
-        done = run_in(None, "unshare", "-m", "sh", "-c", script, BINARIES["musterd"])
-        check_equal((done.returncode, done.stdout), (0, "configuration is valid\n"), f"the outcome: {done.stderr}")
-        return re.findall(r"warning: .* cannot read (\S+) \(run `(.*)`\)", done.stderr)
+        return re.findall(r"warning: .* cannot read (\S+) \(run `(.*)`\)", validate_as_installed(change))
 
     for change, name in (("chmod 600 musterd.toml", "/musterd.toml"), ("chmod 600 conf.d/*", "/conf.d/a.toml"),
                          ("chmod 700 conf.d", "/conf.d"), ("chmod 700 .", ""), (keyring, "/keys")):
