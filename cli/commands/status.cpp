@@ -1,6 +1,7 @@
 #include "cli/commands/status.h"
 
 #include <algorithm>
+#include <array>
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
@@ -91,6 +92,28 @@ std::string lost_records_text(std::uint64_t count) {
     return std::to_string(count) + " log records were lost: they came faster than they were read";
 }
 
+// Returns a higher number for a more severe level. The agent says "error" where Serf says "err".
+std::size_t severity(std::string_view level) {
+    constexpr std::array<std::string_view, 4> below_error{"trace", "debug", "info", "warn"};
+    return static_cast<std::size_t>(std::find(below_error.begin(), below_error.end(), level) -
+                                    below_error.begin());
+}
+
+// Unlike Serf, musterd sends only the lines that it also writes to its log.
+void warn_of_hidden_lines(const Context& context, Client& client, const std::string& level) {
+    const Result<api::ConfigReply> config =
+        client.extended() ? client.call(commands::config) : api::ConfigReply();
+    if (!config)
+        return;
+    for (const api::ConfigEntry& entry : config->entries) {
+        if (entry.key == "log_level" && severity(entry.value) > severity(level)) {
+            context.warn("warning: the agent's log_level is " + printable(entry.value) +
+                         ", which hides the lines below that level (set log_level = \"" + level +
+                         "\", and run `muster reload`)");
+        }
+    }
+}
+
 struct MonitorLog final : ClientCommand {
     std::string level = "info";
 
@@ -111,6 +134,7 @@ struct MonitorLog final : ClientCommand {
     ExitStatus run_with(const Context& context, Client& client) override {
         if (level == "error")
             level = "err";  // Serf's name for it
+        warn_of_hidden_lines(context, client, level);
         if (const auto monitor = client.subscribe(commands::monitor, {.level = level}); !monitor)
             return context.fail(monitor.error());
         for (;;) {

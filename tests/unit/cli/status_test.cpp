@@ -207,6 +207,26 @@ TEST_CASE("monitor: prints the records of the chosen level and above") {
     CHECK(muster_at(agent, {"monitor", "--log-level", "loud"}).status == ExitStatus::Usage);
 }
 
+TEST_CASE("monitor: warns only if the agent's log_level hides requested lines") {
+    const auto [logged, requested, warns] = GENERATE(table<std::string, std::string, bool>({
+        {"info", "debug", true},
+        {"error", "warn", true},
+        {"info", "info", false},
+        {"debug", "info", false},
+        {"error", "error", false},
+    }));
+    Agent agent;
+    agent.backend.fake_hooks.entries = {{"log_level", logged, "default", ""}};
+    agent.backend.kept_log = {{LogLevel::Err, 0, "bad"}};
+    agent.start();
+    RecordingTerminal terminal;
+    terminal.fails_at = 1;
+    const std::string path = agent.config.path;
+    run({"monitor", "--log-level", requested}, {.muster_api = path.c_str()}, terminal);
+    CHECK_THAT(terminal.output, EndsWith("err bad\n"));
+    CHECK((terminal.errors.find("log_level is " + logged) != std::string::npos) == warns);
+}
+
 TEST_CASE("version: prints the version without an agent") {
     RecordingTerminal terminal;
     CHECK(run({"version"}, {}, terminal) == ExitStatus::Done);
