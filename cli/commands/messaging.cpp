@@ -10,7 +10,6 @@
 #include "agent/platform/format/utf8_regex.h"
 #include "cli/table.h"
 #include "swim/base/lookup.h"
-#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -138,8 +137,8 @@ std::string filter_prefix_warning(const std::string& name, const std::string& pr
         return {};
     }
     return "a hook with on = \"" + printable(name) + "\" does not run for this " + command +
-           ", because the prefix is not part of the name (for that hook, run `muster " + command +
-           " " + shell_argument(name.substr(colon + 1)) + "`)";
+           ", because the prefix is not part of the name (for that hook, use the name '" +
+           printable(name.substr(colon + 1)) + "')";
 }
 
 struct SendEvent final : Command {

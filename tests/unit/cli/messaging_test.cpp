@@ -49,9 +49,9 @@ TEST_CASE("event: the text and the JSON show the Lamport time if it is known") {
 
 TEST_CASE("event: a name with a filter's prefix is sent unchanged, with a warning") {
     const auto [name, suggestion] = GENERATE(table<std::string, std::string>({
-        {"user:deploy", "`muster event deploy`"},
-        {"USER:app:deploy", "`muster event app:deploy`"},
-        {"user:-$(id)", R"(`muster event -- $'-\x24\x28id\x29'`)"},
+        {"user:deploy", "use the name 'deploy')"},
+        {"USER:app:deploy", "use the name 'app:deploy')"},
+        {"user:-$(id)", "use the name '-$(id)')"},
         {"deploy", ""},
         {"user", ""},
         {"user:", ""},
@@ -72,7 +72,8 @@ TEST_CASE("query: a name with a filter's prefix gets a warning") {
     Agent agent;
     answer_all(agent, {ack("n1"), response("n1", "ok"), done()});
     agent.start();
-    CHECK_THAT(muster_at(agent, {"query", "query:load"}).errors, Contains("`muster query load`"));
+    CHECK_THAT(muster_at(agent, {"query", "query:load"}).errors,
+               Contains("use the name 'load')") && !Contains("muster query"));
     CHECK(muster_at(agent, {"query", "user:load"}).errors.empty());
 }
 
