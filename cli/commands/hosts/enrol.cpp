@@ -241,8 +241,8 @@ private:
 
     std::string separate_cluster_advice() const {
         return "to start a separate cluster, stop musterd, delete everything in " + data_dir_ +
-               ", remove `join`, `voter` and `expect` from the configuration, and then run `muster "
-               "init --force`";
+               ", remove `join`, `voter`, `expect` and `keyring` from the configuration, and then "
+               "run `muster init --force`";
     }
 
     // A new admin key must not undo the evictions of the old one.
@@ -350,14 +350,16 @@ private:
             context.warn("warning: an agent has used " + format::printable(used) +
                          ". If this host is new to the cluster or was evicted from it, stop "
                          "musterd and empty that directory, or hooks with `only = \"leader\"` can "
-                         "skip events. Keep the directory if the host stays in its cluster, or if "
+                         "skip events. Then also remove any `keyring` setting that points into it. "
+                         "Keep the directory if the host stays in its cluster, or if "
                          "the inviting cluster needs its vote for a majority (see "
                          "form-a-cluster.md in the manual)");
         } else if (stored && !is_same) {
             context.warn(
                 "if this host was a voter in another cluster, also empty its data directory "
-                "before the agent starts (see maintain.md in the manual); if it was evicted, "
-                "follow \"Readmit a host\" in security.md");
+                "before the agent starts, and remove any `keyring` setting that points into it "
+                "(see maintain.md in the manual); if it was evicted, follow \"Readmit a host\" in "
+                "security.md");
         }
         if (!context.json()) {
             return (is_same ? "already enrolled as " : "enrolled as ") +
