@@ -51,3 +51,17 @@ def voters_remove_counts_on_a_voter_that_runs_again_but_has_not_rejoined(run):
     succeeds(leader, "wait", f"--member={restarted.name}=left", "--timeout=30s")
     succeeds(leader, "voters", "remove", third.name, "--forward")
     check_equal(leader.table()[restarted.name][2], "left", "the status of the restarted voter")
+
+
+@case(budget=180, needs="muster")
+def evict_asks_for_a_stopped_voter_only_if_the_others_could_never_form_a_majority(run):
+    admin, leader, stopped, third = stop_a_voter(run)
+    third.terminate()
+    succeeds(leader, "wait", f"--member={third.name}=left", "--timeout=30s")
+    admin.invite(leader, "unused")
+    check_equal(admin.run(leader, "evict", stopped.name, code=3).stderr, "", "the warnings while the third can return")
+    refused = admin.run(leader, "evict", third.name, code=1).stderr
+    check("even if all others return" in refused and "nothing was changed" in refused, refused)
+    admin.run(leader, "evict", third.name, "--yes", code=3)
+    check_equal(admin.run(leader, "evict", "unused").stderr, "", "the warnings for a host that is not a voter")
+    check_equal(admin.run(leader, "evict", third.name).stderr, "", "the warnings for a repeated eviction")

@@ -84,6 +84,17 @@ private:
                      "host that is not invited, run `muster keys rotate`)"};
     }
 
+    // Returns true if this evicts a voter without which the others can never form a majority.
+    bool ends_majority_for_good() const {
+        const auto can_return = [this](const api::LeaderReply::Voter& voter) {
+            return voter.name != change_.evicted && !admin_.contents().is_evicted(voter.name);
+        };
+        const auto others = static_cast<std::uint64_t>(
+            std::count_if(election_.voters.begin(), election_.voters.end(), can_return));
+        return is_voter(change_.evicted) && !admin_.contents().is_evicted(change_.evicted) &&
+               others < election_.needed;
+    }
+
     // These are only warnings, because an intruder can cause each of them.
     std::vector<std::string> warnings() const {
         const std::vector<Bytes> cut_off = hosts_where(admin_, [this](const api::HostInfo& host) {
@@ -105,6 +116,11 @@ private:
                           std::to_string(election_.voters.size()) +
                           " voters will remain, so there will be no leader and no locks (add or "
                           "remove a voter first)");
+        } else if (ends_majority_for_good()) {
+            all.push_back("without " + format::printable(change_.evicted) +
+                          ", too few voters will remain for a leader, even if all others return "
+                          "(start it and remove it from the voters first; if it is lost, see "
+                          "`muster voters recover --help`)");
         }
         return all;
     }
