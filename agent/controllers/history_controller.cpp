@@ -7,6 +7,7 @@
 #include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/marks.h"
 #include "agent/features/services/published.h"
+#include "agent/frontends/api/protocol/old_voters.h"
 
 namespace muster {
 
@@ -47,6 +48,10 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     facts.is_evicted = hosts.excludes(member);
     facts.is_enrolled = hosts.has_identity();
     const std::optional<MemberView> view = node.member(member);
+    const election::LeaderStatus leadership = driver_.leader();
+    const cluster::Tags member_tags = view ? cluster::decode_tags(view->tags) : cluster::Tags();
+    facts.may_be_old_voter =
+        api::may_be_old_voter(member, view ? &member_tags : nullptr, leadership.voters);
     if (!view)
         return facts;
     const auto wall = [this](std::optional<TimePoint> at) {
@@ -79,7 +84,6 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
             (is_drained ? facts.drained : facts.failing).push_back(tag.name.to_string());
         }
     }
-    const election::LeaderStatus leadership = driver_.leader();
     for (const auto& voter : leadership.voters)
         facts.is_voter = facts.is_voter || voter.name == member;
     facts.crash_loop = view->hold_reason == cluster::HoldReason::CrashLoop;

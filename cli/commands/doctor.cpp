@@ -7,6 +7,8 @@
 #include <set>
 #include <thread>
 
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/old_voters.h"
 #include "agent/frontends/api/protocol/ring.h"
 #include "agent/frontends/api/protocol/socket_path.h"
 #include "agent/frontends/api/protocol/status.h"
@@ -101,6 +103,7 @@ struct ClusterFindings {
     std::vector<api::Finding> findings = {};  // that belong to no single member
     std::vector<MemberFindings> members = {};
     std::vector<api::AbsentHost> absent = {};
+    std::vector<Bytes> old_voters = {};  // see api::may_be_old_voter(); only for the text
 
     api::Fields fields() {
         return {{"Findings", "findings", findings},
@@ -120,6 +123,11 @@ std::string to_json(const ClusterFindings& all) {
     return api::to_json(all);
 }
 
+std::string old_voter_warning(std::vector<Bytes> names, const ClusterFindings& all) {
+    std::erase_if(names, [&](const Bytes& name) { return !is_in(name, all.old_voters); });
+    return api::old_voter_warning(names);
+}
+
 // A failed host has its remedy in the table, so the note has one only for the other hosts.
 std::string absent_note(const ClusterFindings& all) {
     std::vector<Bytes> others;
@@ -127,7 +135,8 @@ std::string absent_note(const ClusterFindings& all) {
         if (host.status != "failed")
             others.push_back(host.name);
     return api::absent_hosts_text(all.absent) +
-           (others.empty() ? "" : "; " + api::absent_hosts_remedy(others));
+           (others.empty() ? "" : "; " + api::absent_hosts_remedy(others)) +
+           old_voter_warning(others, all);
 }
 
 // Prints each note once, with the members that have it.
@@ -149,11 +158,12 @@ std::string failed_host_remedy(const Bytes& name, const ClusterFindings& all) {
     if (host == all.absent.end() || host->status != "failed")
         return {};
     if (host->since_ns)
-        return api::absent_hosts_remedy({name});
+        return api::absent_hosts_remedy({name}) + old_voter_warning({name}, all);
     // No member saw it fail. When all hosts shut down, none receives the leave of the last one.
     return "start it, or run muster force-leave " + shell_argument(name) +
            " if it is off on purpose; after a shutdown of all hosts, the one that stopped last "
-           "counts as failed until it returns";
+           "counts as failed until it returns" +
+           old_voter_warning({name}, all);
 }
 
 // The summary counts findings and not the members that report them, because a healthy member also
@@ -245,6 +255,22 @@ void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindin
     }
 }
 
+void add_old_voters(const Context& context, ClusterFindings& all) {
+    if (all.absent.empty())
+        return;
+    const Result<api::LeaderReply> election = context.request(commands::leader);
+    const Result<api::MembersReply> list = context.request(commands::members);
+    if (!election || !list)
+        return;
+    for (const api::AbsentHost& host : all.absent) {
+        const auto member = std::find_if(list->members.begin(), list->members.end(),
+                                         [&](const auto& each) { return each.name == host.name; });
+        const cluster::Tags* tags = member != list->members.end() ? &member->tags : nullptr;
+        if (api::may_be_old_voter(host.name, tags, election->voters))
+            all.old_voters.push_back(host.name);
+    }
+}
+
 Result<ClusterFindings> collect_findings(const Context& context) {
     const auto forwarded = forward(context, {.all = true, .name = Bytes(commands::doctor.name)});
     if (!forwarded)
@@ -267,6 +293,7 @@ Result<ClusterFindings> collect_findings(const Context& context) {
             all.members.back().findings.push_back(api::searching_finding());
     }
     add_absent_hosts(absent, all);
+    add_old_voters(context, all);
     add_ring_findings(context, all.findings);
     return all;
 }

@@ -391,6 +391,12 @@ private:
                 "What to do: it is a voter, so start it again, or replace it (muster voters).");
         }
         add_state_advice(port, /*is_advised=*/explanation_.sentences.size() > count_before);
+        if (live_.may_be_old_voter && !live_.held_until_ns &&
+            (has_departed() || live_.state == MemberState::Failed)) {
+            add_sentence(
+                "If it was a voter before a recovery, erase its votes before it starts (see \"Add "
+                "voters after a recovery\" in docs/maintain.md).");
+        }
     }
 
     void add_instance_advice() {

@@ -32,7 +32,8 @@ struct LiveStatus {
     bool leaving = false;
     bool self = false;  // the member is this agent
     bool is_voter = false;
-    bool is_invited = false;  // it is in the host list
+    bool may_be_old_voter = false;  // a recovery may have left it out
+    bool is_invited = false;        // it is in the host list
     bool is_evicted = false;
     bool is_enrolled = false;  // this agent has an identity
     std::int64_t since_ns = 0;

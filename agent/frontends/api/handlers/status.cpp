@@ -1,6 +1,7 @@
 #include "agent/frontends/api/protocol/status.h"
 
 #include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/protocol/old_voters.h"
 
 namespace muster::api {
 
@@ -38,14 +39,35 @@ void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
         stats, backend.status.warnings(), backend.members.index(), call.caller().encoding())));
 }
 
+std::vector<Bytes> possible_old_voters(const Backend& backend,
+                                       const std::vector<AbsentHost>& absent) {
+    const election::LeaderStatus leadership = backend.leader.leader();
+    std::vector<MemberView> members;
+    backend.members.list(members);
+    std::vector<Bytes> names;
+    for (const AbsentHost& host : absent) {
+        const auto member = std::find_if(members.begin(), members.end(),
+                                         [&](const auto& each) { return each.name == host.name; });
+        const bool is_known = member != members.end();
+        const cluster::Tags tags = is_known ? cluster::decode_tags(member->tags) : cluster::Tags();
+        if (may_be_old_voter(host.name, is_known ? &tags : nullptr, leadership.voters))
+            names.push_back(host.name);
+    }
+    return names;
+}
+
 void report_findings(Backend& backend, NoBody, const Call<DoctorReply>& call) {
-    backend.config.check_files(call.then([&status = backend.status, call](const auto& file_notes) {
+    backend.config.check_files(call.then([&backend, call](const auto& file_notes) {
+        const StatusBackend& status = backend.status;
         call.caller().yield();  // this walks all members several times
         const Audience audience = call.caller().access().audience;
         DoctorReply reply{status.findings(audience), status.notes(audience), status.absent_hosts(),
                           status.is_searching()};
-        if (!reply.absent.empty())
-            reply.notes.insert(reply.notes.begin(), absent_hosts_note(reply.absent));
+        if (!reply.absent.empty()) {
+            reply.notes.insert(reply.notes.begin(),
+                               absent_hosts_note(reply.absent) +
+                                   old_voter_warning(possible_old_voters(backend, reply.absent)));
+        }
         reply.notes.insert(reply.notes.end(), file_notes.begin(), file_notes.end());
         call.reply(reply);
     }));
