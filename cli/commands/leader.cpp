@@ -113,7 +113,7 @@ struct LeaderShow final : MusterdCommand {
                 text +=
                     ", leader " + printable(other.leader) + ", term " + std::to_string(other.term);
             }
-            text += " (run `muster leader reset` on each voter of one set)\n";
+            text += " (run `muster leader reset` on each voter and spare of one set)\n";
         }
         return text;
     }

@@ -130,6 +130,7 @@ def two_clusters_that_meet_say_so_and_one_is_reset(run):
                lambda: f"each leader telling of the other: {asked(ours, 'leader')}, {asked(theirs, 'leader')}")
     check(leads(ours) and leads(theirs), "each goes on leading its own: terms are never mixed")
     check(term_of(ours) and "conflict with another voter set" in ours.cli("leader").stdout, "the text says so")
+    check("each voter and spare" in ours.cli("leader").stdout, "the hint names the spares")
     ours.wait_for_log("voter set conflict")
     diagnosed(ours, "more than one voter set", theirs.name)
     check("--force" in theirs.cli("leader", "reset").stderr, "a leader is not reset by mistake")

@@ -58,7 +58,7 @@ void log_cluster_conflict(BytesView name, Output& out) {
     out.notices.push_back(
         {Notice::Level::Error, "voter set conflict: " + Bytes(name) +
                                    " belongs to a different voter set (run `muster leader "
-                                   "reset` on the voters of one cluster)"});
+                                   "reset` on each voter and spare of one set)"});
 }
 
 std::string describe_cluster(const LastTerm& last) {

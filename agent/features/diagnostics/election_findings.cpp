@@ -67,7 +67,8 @@ void check_voter_count(const ElectionFacts& facts, Report& out) {
                  (is_target ? ", but its target is " : ", but this agent expects ") +
                  std::to_string(wanted),
              std::string("start spares with `voter = true` (--voter), and run muster voters add "
-                         "NAME --forward; or lower ") +
+                         "NAME --forward (after a recovery, erase an old voter's votes before it "
+                         "starts); or lower ") +
                  (is_target ? "the target with muster voters target N --forward"
                             : "`expect` or shorten `election.voters`, and restart musterd")});
 }
@@ -114,8 +115,8 @@ void check_priorities(const ElectionFacts& facts, Report& out) {
 void check_voter_clusters(const ElectionFacts& facts, Report& out) {
     for (const std::string& other : facts.other_clusters) {
         out.add({"the members have more than one voter set", "found " + other,
-                 "choose the cluster to keep, and on each voter of the others run muster leader "
-                 "reset"});
+                 "choose the cluster to keep, and on each voter and spare of the others run muster "
+                 "leader reset"});
     }
 }
 

@@ -318,6 +318,7 @@ TEST_CASE("diagnose: reports a second voter set") {
     CHECK(only(facts).finding == "the members have more than one voter set");
     CHECK(only(facts).evidence == "found a voter set led by n9 in term 4");
     CHECK_THAT(only(facts).remedy, EndsWith("muster leader reset"));
+    CHECK_THAT(only(facts).remedy, Contains("each voter and spare"));
 }
 
 TEST_CASE("doctor: reports a command that has a standby but does not run on the leader") {
