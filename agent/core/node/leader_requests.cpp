@@ -113,6 +113,13 @@ void explain_not_leader(const LeaderStatus& status, const Bytes& name, election:
                   shell_argument(found->voter) + "` there)";
 }
 
+// Returns the error of a LeaseClaim request on a spare. A spare looks up the leader only on demand,
+// so not knowing one does not mean that there is none.
+std::string spare_error(const LeaderStatus& status) {
+    return "this agent is a spare, and cannot lead until it is a voter (see `muster voters list`)" +
+           (status.leader ? "; " + describe_leader(status) : "");
+}
+
 // Checks that leadership can be transferred to the member `name`.
 // REQUIRES: this node is the leader.
 Result<void> check_transfer(const LeaderRequests::Context& context, const Bytes& name) {
@@ -386,6 +393,9 @@ void LeaderRequests::handle(const Context& context, const election::LeaseClaim& 
     const std::string name = "\"" + request.name + "\"";
     if (reply.gives_up) {
         reply.error = "the leader is resigning (because of `muster leader`, a drain, or a leave)";
+    } else if (!leads && !election.is_voter() && !context.leader.awaiting_bootstrap &&
+               !election.state().has_lost_id()) {
+        reply.error = spare_error(context.leader);
     } else if (!leads) {
         explain_not_leader(election.leader(now), request.name, reply);
     } else if (election.handover().vanished(request.name, now)) {

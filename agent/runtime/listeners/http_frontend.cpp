@@ -195,8 +195,10 @@ void HttpFrontend::log_addresses() {
         const std::string address = server_.bound().to_string();
         log_.info("serving HTTP at http://" + address + "/");
         if (!server_.bound().is_loopback()) {
-            log_.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
-                      address + " can read members, tags and history");
+            log_.warn(
+                "HTTP is open to other hosts without authentication: anyone who can reach " +
+                address +
+                " can read most of the cluster's state, including member data and event payloads");
         }
     }
     if (config_.dns.enabled()) {

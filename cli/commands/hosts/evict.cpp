@@ -104,7 +104,8 @@ private:
         std::vector<std::string> all;
         if (!cut_off.empty()) {
             all.push_back("the new key will cut off " + name_list(cut_off) +
-                          ", which did not answer with an identity (see `muster hosts`)");
+                          ", which did not answer with an identity (a closed TCP port also causes "
+                          "that: see `muster hosts` and `muster doctor --all`)");
         }
         const auto stays = [&](const api::LeaderReply::Voter& voter) {
             return voter.reachable && voter.name != change_.evicted && !is_in(voter.name, cut_off);
@@ -207,7 +208,8 @@ private:
                     " kept, release it with `muster unlock LOCK " +
                     shell_option("--member", change_.evicted) + "`.\n";
         } else {
-            text += "  - Stop musterd on " + name + ", or its hooks report all others as failed.\n";
+            text += "  - If an agent still runs as " + name +
+                    ", stop it, or its hooks report all others as failed.\n";
         }
         return text + "  - Replace the other secrets that " + name +
                " could read, such as rpc_auth and consul_token.\n";
@@ -236,6 +238,10 @@ private:
             text += "not confirmed by " + name_list(waiting) +
                     ". A host accepts the old key until it reaches a member and catches up (see "
                     "`muster hosts`). Evict a name that is no longer used.\n";
+        }
+        if (!unconfirmed(/*only_reachable=*/true).empty()) {
+            text +=
+                "If a host is running, its TCP port may be closed (see `muster doctor --all`).\n";
         }
         return context_.print(text + (change_.evicted.empty() ? "" : remaining_steps()), status);
     }

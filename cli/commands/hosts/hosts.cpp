@@ -23,8 +23,10 @@ const char* host_note(const api::HostInfo& host) {
         return "catches up when it returns";
     if (host.state != HostState::Unknown)
         return "";
-    if (host.status == to_string(api::MemberStatus::Alive))
-        return "no answer; it is not enrolled, or it has evicted this host";
+    if (host.status == to_string(api::MemberStatus::Alive)) {
+        return "no answer; its TCP port is closed, it is not enrolled, or it has evicted this host "
+               "(see `muster doctor --all`)";
+    }
     return host.status.empty() ? "invited, but not a member" : "no answer";
 }
 

@@ -22,8 +22,8 @@ constexpr char locks_need_voters_error[] =
     "three hosts (`expect = 1` on a single one) and restart their agents, or start musterd with "
     "`--voter --expect N`";
 constexpr char locks_need_election_error[] =
-    "locks and jobs need voters, but this agent does not use them: set election.mode to \"auto\" "
-    "and restart musterd";
+    "locks and jobs need voters, but this agent does not use them: remove the setting "
+    "election.mode, and restart musterd";
 
 // Returns the term in which this node has acquired the lease and is not resigning, or 0. The lease
 // may have expired since the election's last input. A token has 32 bits for the term.
