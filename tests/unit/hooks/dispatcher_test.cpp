@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "swim/base/lookup.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
 #include "tests/unit/store/full_disk.h"
@@ -449,6 +450,31 @@ TEST_CASE("Dispatcher: a hook's output answers a query if the hook succeeds in t
     world.until([&] { return world.notes.size() == 2; });
     CHECK(world.answers.size() == 1);
     CHECK_FALSE(world.dispatcher->is_busy());
+}
+
+TEST_CASE("Dispatcher: a response is whole, or else too large for any packet") {
+    constexpr std::size_t max_udp_size = 65535;
+    const TempDir directory;
+    HookWorld world(directory.path, {shell_hook("h", "query", "seq $MUSTER_QUERY_NAME")});
+    const auto output_of_seq = [&](int last) {
+        world.answers.clear();
+        world.dispatcher->handle_query({.handle = 1,
+                                        .ltime = 7,
+                                        .name = std::to_string(last),
+                                        .payload = {},
+                                        .source = "n9",
+                                        .deadline = world.clock.now() + 10s});
+        world.until([&] { return !world.answers.empty(); });
+        return world.answers.front();
+    };
+    Bytes expected;
+    for (int line = 1; line <= 12'700; ++line)
+        expected += std::to_string(line) + '\n';
+    REQUIRE(expected.size() > 65'000);  // the highest query_response_size_limit
+    const Bytes response = output_of_seq(12'700);
+    REQUIRE(response.size() == expected.size());
+    CHECK(response == expected);
+    CHECK(output_of_seq(30'000).size() > max_udp_size);
 }
 
 TEST_CASE("Dispatcher: a test run ignores the hook's filters") {

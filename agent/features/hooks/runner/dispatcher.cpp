@@ -17,6 +17,9 @@ namespace {
 // A hook may answer this many queries at once even if its concurrency is lower. Unlike events,
 // queries cannot wait in the journal.
 constexpr std::size_t min_query_concurrency = 16;
+// How much of a query hook's output is kept. It is more than a UDP packet holds, so an output that
+// has lost its start is always refused as too large.
+constexpr std::size_t query_output_limit = std::size_t{64} * 1024;
 // Must stay below the journal's limit on pending reads.
 constexpr std::size_t max_concurrent_reads = 16;
 constexpr Duration max_test_timeout = std::chrono::seconds(60);
@@ -412,7 +415,8 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     call.journal_id = journal_.journal_id();
     const Duration timeout = start.spec->timeout;
     const Result<void> outcome = run(
-        *start.spec, make_invocation(call, *start.spec, deps_.caller()), timeout,
+        *start.spec, make_command(*start.spec, make_invocation(call, *start.spec, deps_.caller())),
+        timeout,
         [this, run = start.run, spec = start.spec](const process::ProcessPool::Completion& result) {
             on_run_finished(run, to_run_result(result, *spec));
         });
@@ -435,19 +439,19 @@ void Dispatcher::on_run_finished(Scheduler::RunId run, const RunResult& result) 
     tick(clock_.now());
 }
 
-Result<void> Dispatcher::run(const Spec& spec, Invocation invocation, Duration timeout,
+Result<void> Dispatcher::run(const Spec& spec, const process::Command& command, Duration timeout,
                              process::ProcessPool::Done done) {
-    const auto log_output = [this, spec, done = std::move(done)](
-                                const process::ProcessPool::Completion& completion) {
-        if (!completion.end.output.empty()) {
-            deps_.log(Notice::Level::Debug,
-                      "hook " + spec.name + " wrote: " + hide_secrets(spec, completion.end.output),
-                      spec.name);
-        }
-        done(completion);
-    };
-    return processes_.start(make_command(spec, std::move(invocation)), clock_.now(), timeout,
-                            log_output);
+    const auto log_output =
+        [this, spec, done = std::move(done)](const process::ProcessPool::Completion& completion) {
+            if (BytesView output = completion.end.output; !output.empty()) {
+                output.remove_prefix(output.size() -
+                                     std::min(output.size(), process::Command().output_limit));
+                deps_.log(Notice::Level::Debug,
+                          "hook " + spec.name + " wrote: " + hide_secrets(spec, output), spec.name);
+            }
+            done(completion);
+        };
+    return processes_.start(command, clock_.now(), timeout, log_output);
 }
 
 void Dispatcher::stop_batching() {
@@ -572,8 +576,9 @@ void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& op
         on_query_hook_finished(name, *open, std::move(result));
         decline_if_unanswered(*open);
     };
-    if (auto started = run(spec, make_invocation(call, spec, deps_.caller()), timeout, on_done);
-        !started) {
+    process::Command command = make_command(spec, make_invocation(call, spec, deps_.caller()));
+    command.output_limit = query_output_limit;
+    if (auto started = run(spec, command, timeout, on_done); !started) {
         return on_query_hook_finished(
             spec.name, *open, {.ran = false, .why = "cannot be started: " + started.error().text});
     }
@@ -676,8 +681,11 @@ void Dispatcher::test(const std::string& name,
         done(HookTest{result.end.status, failure_reason(result, timeout),
                       hide_secrets(spec, result.end.output), warning});
     };
-    if (auto outcome = run(spec, make_test_invocation(spec, caller), timeout, on_done); !outcome)
+    Invocation invocation = make_test_invocation(spec, caller);
+    if (auto outcome = run(spec, make_command(spec, std::move(invocation)), timeout, on_done);
+        !outcome) {
         done(Error{"hook " + name + " cannot be started: " + outcome.error().text});
+    }
 }
 
 void Dispatcher::replay(const std::string& hook, std::uint64_t seq) {

@@ -128,7 +128,7 @@ private:
     void on_start_failed(const Scheduler::Start& start, const std::string& why);
     void on_run_finished(Scheduler::RunId run, const RunResult& result);
     Invocation make_test_invocation(const Spec& spec, const Caller& caller) const;
-    Result<void> run(const Spec& spec, Invocation invocation, Duration timeout,
+    Result<void> run(const Spec& spec, const process::Command& command, Duration timeout,
                      process::ProcessPool::Done done);
     Timestamp timestamp() const;
     Conditions conditions() const;
