@@ -477,6 +477,34 @@ TEST_CASE("Dispatcher: a response is whole, or else too large for any packet") {
     CHECK(output_of_seq(30'000).size() > max_udp_size);
 }
 
+TEST_CASE("Dispatcher: a Serf handler that selects only departures gets no resync") {
+    const auto [on, is_serf, is_resynced] = GENERATE(table<std::string, bool, bool>({
+        {"member-failed", true, false},
+        {"member-leave,member-failed,member-reap", true, false},
+        {"member-failed,member-join", true, true},
+        {"member-failed,gap", true, true},
+        {"member-failed,user:deploy", true, true},
+        {"member-failed,query:load", true, true},
+        {"member-failed", false, true},
+    }));
+    CAPTURE(on, is_serf);
+    const TempDir directory;
+    const std::string out = directory.path + "/out";
+    Spec spec = shell_hook("h", on, "echo $SERF_EVENT >> " + out);
+    spec.serf = is_serf;
+    HookWorld world(directory.path, {spec});
+    world.dispatcher->stop_batching();  // a handler's member events would wait to be merged
+    world.journaling->resync_after_loss("h");
+    world.journaling->flush(world.clock.now());
+    world.rest();
+    world.publish(failed("n1"));
+    world.until([&] { return is_in("member-failed", lines_of(out)); });
+    world.rest();
+    CHECK(is_in("resync", lines_of(out)) == is_resynced);
+    CHECK(world.status().waiting == 0);
+    CHECK(world.notes.empty());
+}
+
 TEST_CASE("Dispatcher: a test run ignores the hook's filters") {
     const TempDir directory;
     HookWorld world(directory.path, {shell_hook("h", "member-failed",

@@ -34,6 +34,19 @@ std::string failure_reason(const process::ProcessPool::Completion& completion, D
     return process::describe_failure(completion.end);
 }
 
+// Returns true for a Serf handler that selects only leaves, failures and reaps. Such a script does
+// not check the event's name, so it would take the live members of a resync for departed ones.
+bool expects_only_departures(const Spec& spec) {
+    using enum history::Kind;
+    const auto is_other_event = [&](const history::KindInfo& info) {
+        return info.kind != MemberLeave && info.kind != MemberFailed && info.kind != MemberReap &&
+               spec.on.contains(info.kind, {});
+    };
+    const auto kinds = history::all_kinds();
+    return spec.serf && !spec.on.has_queries() && !spec.on.sample_user_event({}) &&
+           std::none_of(kinds.begin(), kinds.end(), is_other_event);
+}
+
 // Appends as much of the end of `output` as fits into the outcome of a query.
 std::string with_output_end(const std::string& why, BytesView output, std::size_t hook_name_size) {
     constexpr std::size_t punctuation = std::string_view("hook : : ...").size();
@@ -387,6 +400,8 @@ void Dispatcher::prepare_call(const Scheduler::Start& start, std::vector<history
                           [&](const history::Change& each) { return each.kind != start.kind; });
         }
     }
+    if (start.kind == history::Kind::Gap && expects_only_departures(*start.spec))
+        changes.clear();
     if (changes.empty())  // all were filtered out or dropped
         return on_run_finished(start.run, {.ok = true, .ran = false});
     Call call;
