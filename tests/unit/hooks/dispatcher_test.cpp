@@ -505,6 +505,28 @@ TEST_CASE("Dispatcher: a Serf handler that selects only departures gets no resyn
     CHECK(world.notes.empty());
 }
 
+TEST_CASE("Dispatcher: every test run has the cause test, and a real event does not") {
+    const std::string on =
+        GENERATE("member-failed", "service-down", "lock-lost", "start", "gap", "user", "query");
+    CAPTURE(on);
+    const TempDir directory;
+    const std::string out = directory.path + "/out";
+    // A shell would hide a variable that is set twice.
+    Spec spec = shell_hook("h", on, "");
+    spec.arguments = {"/usr/bin/printenv", "MUSTER_CAUSE"};
+    HookWorld world(directory.path,
+                    {spec, shell_hook("real", "user:real", "echo cause=$MUSTER_CAUSE > " + out)});
+    std::optional<Result<hooks::HookTest>> end;
+    world.dispatcher->test("h",
+                           [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
+    world.until([&] { return end.has_value(); });
+    REQUIRE(*end);
+    CHECK((*end)->output == "test\n");
+    world.publish(fired("real"));
+    world.until([&] { return world.status(1).done == 1; });
+    CHECK(lines_of(out) == std::vector<std::string>{"cause="});
+}
+
 TEST_CASE("Dispatcher: a test run ignores the hook's filters") {
     const TempDir directory;
     HookWorld world(directory.path, {shell_hook("h", "member-failed",

@@ -9,6 +9,7 @@
 #include "agent/features/hooks/net_change.h"
 #include "agent/features/hooks/runner/command.h"
 #include "agent/features/hooks/runner/secrets.h"
+#include "swim/base/lookup.h"
 
 namespace muster::hooks {
 
@@ -697,6 +698,9 @@ void Dispatcher::test(const std::string& name,
                       hide_secrets(spec, result.end.output), warning});
     };
     Invocation invocation = make_test_invocation(spec, caller);
+    // Only member events have a cause, but every hook must be able to recognise a test.
+    if (const std::string cause = "MUSTER_CAUSE=test"; !is_in(cause, invocation.environment))
+        invocation.environment.push_back(cause);
     if (auto outcome = run(spec, make_command(spec, std::move(invocation)), timeout, on_done);
         !outcome) {
         done(Error{"hook " + name + " cannot be started: " + outcome.error().text});
