@@ -33,7 +33,7 @@ bool has_member_tags(Kind kind) {
 }
 
 bool has_member(Kind kind) {
-    return has_member_tags(kind) || kind == Kind::Conflict;
+    return has_member_tags(kind) || kind == Kind::Conflict || kind == Kind::ServiceTags;
 }
 
 // Parses one [[hook]] table.

@@ -98,7 +98,7 @@ bool Filter::matches(const Change& change) const {
         return rules.matches_user_event(change.subject);
     if (change.kind == Kind::Gap)
         return change.subject.empty() || change.subject == rules.hook;
-    if (change.kind == Kind::Conflict)
+    if (change.kind == Kind::Conflict || change.kind == Kind::ServiceTags)
         return rules.matches_name(change.subject);
     if (!history::is_member_event(change.kind) && !history::is_service_event(change.kind))
         return true;

@@ -1,9 +1,9 @@
 // Filter decides whether a change matches a hook's `on`, `whose`, `member` and `tags` settings.
 // Regexes run on RE2, with size limits.
 //
-// `member` and `whose` apply to member events and name conflicts. `tags` applies only to member
-// events, because a conflict carries no tags. It also matches the tags that a live member had
-// before the change, so a hook learns when a member stops matching.
+// `member` and `whose` apply to member events, service events and name conflicts. `tags` does not
+// apply to `conflict` and `service-tags`, which lack the member's tags. It also matches the tags
+// that a live member had before the change, so a hook learns when a member stops matching.
 //
 // Thread safety: immutable, and safe to use from any thread.
 #pragma once

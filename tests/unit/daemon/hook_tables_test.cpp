@@ -178,6 +178,8 @@ TEST_CASE("Hook tables: filters and conditions that cannot apply are rejected") 
          "m.toml:5: hook 'a': whose: applies only to member events"},
         {"on = \"conflict\"\ntags = { a = \"b\" }\n",
          "m.toml:5: hook 'a': tags: applies only to member events"},
+        {"on = \"service-tags\"\ntags = { a = \"b\" }\n",
+         "m.toml:5: hook 'a': tags: applies only to member events"},
         {"on = \"start\"\ndebounce = \"1s\"\n",
          "m.toml:5: hook 'a': debounce: applies only to member events"},
         {"on = \"user, member-join\"\nbatch = \"1s\"\ndebounce = \"1s\"\n",
@@ -200,6 +202,7 @@ TEST_CASE("Hook tables: filters and conditions that cannot apply are rejected") 
 TEST_CASE("Hook tables: filters and conditions that can apply are accepted") {
     const auto* const lines = GENERATE(values<const char*>({
         "on = \"conflict\"\nmember = \"x\"\nwhose = \"self\"\n",
+        "on = \"service-tags\"\nmember = \"x\"\nwhose = \"self\"\n",
         "on = \"user, member-join\"\nmember = \"x\"\n",
         "on = \"*\"\nbatch = \"0s\"\n",
         "on = \"member-join\"\nonly = \"leader\"\n[election]\nmode = \"view\"\n",

@@ -72,6 +72,16 @@ TEST_CASE("Filter: the whose option selects this member, others or both") {
     }
 }
 
+TEST_CASE("Filter: member and whose apply to service-tags, which lacks the member's tags") {
+    Spec wanted = spec("service-*");
+    wanted.member = "self|db-.*";
+    wanted.whose = Spec::Whose::Others;
+    wanted.tags = {{"role", "db"}};
+    CHECK(filter(wanted).matches(change(Kind::ServiceTags, "db-1")));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::ServiceTags, "web-1")));
+    CHECK_FALSE(filter(wanted).matches(change(Kind::ServiceTags, "self")));
+}
+
 TEST_CASE("Filter: a missing tag matches as an empty value") {
     Spec wanted = spec("all");
     wanted.tags = {{"role", "web|db"}};
