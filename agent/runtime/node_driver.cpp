@@ -24,6 +24,7 @@ history::MemberSnapshot NodeDriver::member_snapshot() const {
         entry.tags = member.tags;
         entry.versions = member.versions;
         entry.incarnation = member.incarnation;
+        entry.since_ns = loop_.clock().stable_wall(member.since);
         snapshot.emplace(member.name, std::move(entry));
     }
     return snapshot;

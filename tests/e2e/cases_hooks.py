@@ -378,3 +378,17 @@ def a_hook_for_the_leader_is_run_by_the_leader_alone_also_by_the_next_one(run):
     second = fired("after")
     check(second is not first, "another leads")
     check(int(second.recorder.calls("one")[0]["MUSTER_TERM"]) > int(call["MUSTER_TERM"]), "in a later term")
+
+
+@case(needs="muster")
+def a_hooks_member_lines_have_the_times_that_members_shows(run):
+    cluster = run.cluster()
+    other = cluster.add("muster").start()
+    config = hook("list", "start", json="stdin", run=["cat"])
+    agent = cluster.add("muster", config=config).start(other)
+    cluster.converge()
+    output = agent.cli("hooks", "test", "list").stdout
+    lines = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
+    shown = json.loads(agent.cli("members", "--json").stdout)["members"]
+    check_equal({line["name"]: line["since"] for line in lines if "event" not in line},
+                {member["name"]: member["since"] for member in shown}, "each member's time")
