@@ -16,8 +16,8 @@ BOTH_EVENTS = ["begin first", "end first", "begin second", "end second"]
 class BusyWatch:
     """A watch whose command is running for one event while a second event waits."""
 
-    def __init__(self, run, *options):
-        self.run, self.options, self.folder = run, options, Path(run.directory)
+    def __init__(self, run, *options, script=SCRIPT):
+        self.run, self.options, self.folder, self.script = run, options, Path(run.directory), script
         self.agent = run.cluster().add("muster", data=True).start()
         self.start()
         wait_until((self.folder / "cursor").exists, 20, "the cursor")
@@ -27,7 +27,7 @@ class BusyWatch:
 
     def start(self):
         self.watch = Background.muster(self.run, self.agent, "watch", "--on=user", "--cursor=cursor", *self.options,
-                                       "--", "sh", "-c", SCRIPT)
+                                       "--", "sh", "-c", self.script)
 
     def calls(self):
         file = self.folder / "calls"
@@ -81,6 +81,13 @@ def a_command_that_outlasts_the_shutdown_grace_is_stopped_and_repeated(run):
 @case(needs="muster")
 def a_watch_without_a_shutdown_grace_does_not_wait_for_its_command(run):
     busy = BusyWatch(run, "--timeout=1h")
+    busy.watch.process.terminate()
+    busy.check_interruption()
+
+
+@case(needs="muster")
+def a_stopped_command_is_repeated_even_if_its_trap_exits_with_0(run):
+    busy = BusyWatch(run, script=f"trap 'exit 0' TERM\n{SCRIPT}")
     busy.watch.process.terminate()
     busy.check_interruption()
 

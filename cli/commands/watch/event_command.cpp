@@ -59,6 +59,9 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
     }
     if (timed_out)
         return {.result = Error{"timed out after " + format::duration_to_string(timeout)}};
+    // A trap may exit with 0, although the command has not done its work.
+    if (terminating)
+        return {.result = Error{"was stopped"}};
     return {.result = end->status == 0 ? Result<void>() : Error{process::describe_failure(*end)}};
 }
 

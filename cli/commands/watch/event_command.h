@@ -26,7 +26,8 @@ public:
 
     // Runs the command until it exits. After the timeout or a termination signal, sends SIGTERM to
     // it and its descendants, and then SIGKILL to its group after the grace period or another
-    // signal. The first signal leaves the command `shutdown_grace` to finish by itself.
+    // signal. The first signal leaves the command `shutdown_grace` to finish by itself. A command
+    // that was sent SIGTERM has failed, whatever its exit code is.
     Outcome run(const process::Command& command, Duration timeout, Duration shutdown_grace = {});
     // Waits until `descriptor` is readable, the deadline passes or a termination signal arrives.
     // `descriptor` may be -1.
