@@ -98,6 +98,43 @@ TEST_CASE("Node: starts as the only member") {
     CHECK(a.node.index() == a.events[0].index);
 }
 
+TEST_CASE("Node: a query is sent if it fits into a packet, and is refused otherwise") {
+    NodeConfig given = config();
+    given.cluster.query_size_limit = 8000;
+    given.swim.compression = false;
+    given.swim.packet_overhead = 29;
+    given.swim.packet_budget = GENERATE(1400U, 4000U);
+    NodeFixture a(given);
+    a.receive_alive(2);
+    cluster::QueryRequest query;
+    query.name = "load";
+    query.payload = Bytes(given.swim.packet_budget, 'x');
+    const std::string refusal = "query exceeds limit of " +
+                                std::to_string(given.swim.packet_budget - 34) +
+                                " bytes: it must fit into one packet (see swim.packet_budget)";
+    for (;; query.payload.pop_back()) {
+        Result<Effects> sent = a.node.query(a.now, 1, query);
+        if (sent) {
+            a.collect(*std::move(sent));
+            break;
+        }
+        REQUIRE(sent.error().text == refusal);
+    }
+    a.pass(2s);
+    CHECK(std::any_of(a.packets.begin(), a.packets.end(), [&](const Bytes& packet) {
+        return packet.find(query.payload) != Bytes::npos;
+    }));
+}
+
+TEST_CASE("Node: a query over query_size_limit is refused with Serf's error") {
+    NodeFixture a;
+    cluster::QueryRequest query;
+    query.payload = Bytes(2000, 'x');
+    const Result<Effects> sent = a.node.query(a.now, 1, query);
+    REQUIRE_FALSE(sent);
+    CHECK(sent.error().text == "query exceeds limit of 1024 bytes");
+}
+
 TEST_CASE("Node: a join reports the number of successes and each failure") {
     NodeFixture a;
     const Endpoint peers[] = {endpoint(2), endpoint(3)};
