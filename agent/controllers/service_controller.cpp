@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "agent/controllers/completions.h"
 #include "agent/features/diagnostics/service_findings.h"
 #include "agent/features/services/announcer.h"
 #include "agent/features/services/driver/publication.h"
@@ -88,8 +89,7 @@ void ServiceController::drain(const api::ServiceDrainRequest& request,
         !result) {
         return done(result);
     }
-    barrier_.after_snapshot(
-        [this, stored = std::move(done)] { when_announced([stored] { stored({}); }); });
+    when_stored_and_announced(std::move(done));
 }
 
 void ServiceController::edit_tags(const api::ServiceTagsRequest& request,
@@ -99,8 +99,11 @@ void ServiceController::edit_tags(const api::ServiceTagsRequest& request,
         return done(result.error());
     const services::LocalInstances& instances = monitor_.instances();
     const api::ServiceTagsReply reply{instances.description_of(instances.all().at(name)).tags};
-    barrier_.after_snapshot([this, reply, stored = std::move(done)] {
-        when_announced([reply, stored] { stored(reply); });
+    // A request that only reads the tags must work on a failing disk.
+    if (request.add.empty() && request.remove.empty() && !request.reset)
+        return done(reply);
+    when_stored_and_announced([reply, done = std::move(done)](const Result<void>& stored) {
+        stored ? done(reply) : done(stored.error());
     });
 }
 
@@ -120,6 +123,12 @@ void ServiceController::report(const api::ServiceReportRequest& request,
         reply();
     else
         barrier_.after_snapshot(reply);
+}
+
+void ServiceController::when_stored_and_announced(std::function<void(const Result<void>&)> done) {
+    confirm_stored(loop_, snapshotter_, [this, done = std::move(done)](const Result<void>& stored) {
+        when_announced([done, stored] { done(stored); });
+    });
 }
 
 void ServiceController::when_announced(std::function<void()> done) {

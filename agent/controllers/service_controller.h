@@ -12,11 +12,13 @@ namespace muster {
 class ServiceController final : public api::ServiceBackend, public StatusSource {
 public:
     ServiceController(const EventLoop& loop, const NodeDriver& driver, ServiceMonitor& monitor,
-                      RouteMonitor& routes, ReplyBarrier& barrier, std::uint64_t seed)
+                      RouteMonitor& routes, store::Snapshotter& snapshotter, ReplyBarrier& barrier,
+                      std::uint64_t seed)
         : loop_(loop),
           driver_(driver),
           monitor_(monitor),
           routes_(routes),
+          snapshotter_(snapshotter),
           barrier_(barrier),
           seed_(seed) {}
 
@@ -40,6 +42,8 @@ public:
     void add_findings(diagnostics::Report& report) const override;
 
 private:
+    // Like when_announced(), but first stores the change, and fails if it cannot.
+    void when_stored_and_announced(std::function<void(const Result<void>&)> done);
     api::CheckState check_state(const services::Check& check) const;
     api::CheckInfo check_info(const services::LocalInstances::Entry& entry) const;
 
@@ -47,6 +51,7 @@ private:
     const NodeDriver& driver_;
     ServiceMonitor& monitor_;
     RouteMonitor& routes_;
+    store::Snapshotter& snapshotter_;
     ReplyBarrier& barrier_;
     const std::uint64_t seed_;
 };

@@ -12,6 +12,8 @@ from typing import Any
 from harness.agents import ROOT
 from harness.background import Background
 from harness.cases import case
+from harness.enrolment import succeeds
+from harness.machine import Disk
 from harness.services import Connection, call, provide, report, states, wait_for_states
 from harness.waiting import check, check_equal, wait_until
 
@@ -138,3 +140,26 @@ def a_damped_instance_returns_when_its_service_or_ring_needs_it(run: Any) -> Non
         wait_until(lambda: states(other)[own] == "down", 20, "the damped instance at the other member")
         other.cli("tags", "set", loss)
         wait_until(lambda: states(other)[own] == "healthy", 20, f"the instance after {loss}")
+
+
+@case(budget=60, needs="root")
+def a_change_to_an_instance_fails_if_it_cannot_be_stored(run):
+    agent = run.cluster().add("muster", config=provide("web", 80, check="none"))
+    disk = run.closing(Disk(agent, "2m"))
+    agent.start()
+    disk.fill()
+    commands = [("service", "drain", "on", "web"), ("service", "tags", "web", "--add=blue")]
+    for command in commands:
+        unsaved = agent.cli(*command)
+        check(unsaved.returncode == 1 and "took effect, but would be lost" in unsaved.stderr, f"the result: {unsaved}")
+    check(local_checks(agent)["web"]["Drained"], "the drain is in effect")
+    reading = agent.cli("service", "tags", "web")
+    check_equal((reading.returncode, reading.stdout), (0, "blue\n"), "the result of reading the tags")
+
+    disk.free()
+    for command in commands:
+        succeeds(agent, *command)
+    agent.kill()
+    agent.start()
+    check(local_checks(agent)["web"]["Drained"], "the drain was stored")
+    check_equal(agent.cli("service", "tags", "web").stdout, "blue\n", "the stored tags")
