@@ -139,6 +139,26 @@ def https_checks_verify_the_certificate_unless_told_otherwise(run):
 
 
 @case(needs="muster")
+def service_run_attaches_again_after_its_tag_was_edited_away(run):
+    config = provide("db", 8080, check="attached", tags=["replica"])
+    agent = run.cluster().add("muster", data=True, config=config).start()
+    run.closing(Server(agent.ip, 8080))
+    refused = agent.cli("service", "run", "db", "--instance-tag=other", "--", "true")
+    check(refused.returncode == 1 and "other tags" in refused.stderr, f"an undeclared tag is refused: {refused}")
+    Background.muster(run, agent, "service", "run", "db", "--instance-tag=replica", "--linger=50ms",
+                      "--", "sleep", "600")
+    wait_for_states(agent, {f"db@{agent.name}": "healthy"})
+    edited = agent.cli("service", "tags", "db", "--add=primary", "--remove=replica")
+    check_equal(edited.stdout, "primary\n", "the tags")
+    attached = local_checks(agent)["db"]["Checked"]
+    agent.terminate(signal.SIGUSR1)
+    agent.start()
+    wait_until(lambda: (now := local_checks(agent)["db"])["Passing"] and now["Checked"] > attached + 10**6, 20,
+               "the new attachment")
+    check_equal(agent.cli("service", "tags", "db").stdout, "primary\n", "the tags after the new attachment")
+
+
+@case(needs="muster")
 def service_run_waits_for_readiness_and_its_tags_survive_a_restart(run):
     cluster = run.cluster()
     observer = cluster.add("muster").start()

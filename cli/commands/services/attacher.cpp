@@ -60,7 +60,10 @@ Result<Endpoint> announced_endpoint(Client& client, const api::ServiceAttachRequ
     const auto declared = find_declared(client, request);
     if (!declared)
         return declared.error();
-    if (auto result = declaration_conflict(request, *declared); !result)
+    // The listed tags may have been edited. `service-attach` compares with the declared ones.
+    api::ServiceAttachRequest untagged = request;
+    untagged.instance_tags.clear();
+    if (auto result = declaration_conflict(untagged, *declared); !result)
         return result.error();
     if (*declared && !(*declared)->has_endpoint())
         return Error{"the agent has not resolved the address " + (*declared)->host + " yet"};
