@@ -382,10 +382,11 @@ std::variant<Invocation, Usage> Parser::parse() {
 
 void GlobalOptions::declare(FlagSet& flags) {
     flags.option("--api", "PATH", api,
-                 "the agent's socket (default: $MUSTER_API, or musterd's default)");
+                 "the agent's socket (if omitted or empty: $MUSTER_API, or musterd's default)");
     flags
-        .option("--rpc-addr", "HOST:PORT", rpc_addr,
-                "connect over TCP instead, to musterd's rpc_addr or to a Serf agent")
+        .option(
+            "--rpc-addr", "HOST:PORT", rpc_addr,
+            "connect over TCP instead, to musterd's rpc_addr or to a Serf agent (ignored if empty)")
         .excludes("--api");
     flags.option("--rpc-auth", "TOKEN", rpc_auth,
                  "the token for --rpc-addr (default: $MUSTER_RPC_AUTH)");

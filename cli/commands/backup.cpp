@@ -85,8 +85,8 @@ void add_backup_command(CommandTable& table) {
         {"backup", Topic::Agent, "Save a copy of the agent's data directory",
          "backup /root/muster.backup",
          "The copy is consistent, and the agent keeps running. FILE is replaced atomically and has "
-         "mode 0600, because it contains the gossip keys. It contains neither the configuration "
-         "nor the identity. Use `musterd restore` to restore it.\n\n"
+         "mode 0600, because it may contain the gossip keys. It omits the configuration, the "
+         "identity and keys stored elsewhere. Use `musterd restore` to restore it.\n\n"
          R"(JSON: {"file":"/root/muster.backup", "bytes":122880, )"
          R"("files":["journal.db", "state.db"]})"});
 }

@@ -115,7 +115,7 @@ struct DataList final : MusterdCommand {
         flags.option("--prefix", "PREFIX", request.prefix, "only keys that start with this text");
         flags.toggle("--wait", request.wait,
                      "wait up to 5s for stale copies, and exit with code 3 if that of a live "
-                     "member remains");
+                     "member, or of --member, remains");
     }
 
     ExitStatus run_with(const Context& context, Client& client) override {
@@ -202,8 +202,9 @@ void add_data_commands(CommandTable& table) {
         {"data get", topic, "Print the value of a member's key",
          "data get routes\ndata get routes --member n2",
          "Prints the exact bytes, except on a terminal. Exits with code 4 if the key is not set. "
-         "Waits up to 5s if a live member's latest data has not arrived. If the copy is still "
-         "stale, prints the old value and exits with code 3.\n\n"
+         "Another member's latest write may not be visible yet. Waits up to 5s if a live member's "
+         "copy is known to be stale. If the copy is still stale, prints the old value and exits "
+         "with code 3.\n\n"
          R"(JSON: {"key":"routes", "value":"10.1.0.0/16", "stale":false})"});
     table.add<DataList>(
         {"data list", topic, "List the keys of all members", "data list\ndata list --prefix ssh/",

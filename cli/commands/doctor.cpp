@@ -322,7 +322,8 @@ struct RunDoctor final : Command {
 
     void declare(FlagSet& flags) override {
         flags.toggle("--all", all, "check every member that has not left");
-        member.declare(flags, "check another member").excludes("--all");
+        member.declare(flags, "show the problems that another member's agent reports")
+            .excludes("--all");
     }
     ExitStatus run(const Context& context) override {
         if (all) {
@@ -354,16 +355,15 @@ void add_doctor_command(CommandTable& table) {
          "for the host that reports it. Notes, such as a list of absent hosts, do not change the "
          "exit code. A host that has left is normally no problem, but a voter that has left is.\n\n"
          "On the host, it looks for stalls, a poor health score, clock steps, service instances "
-         "that are down or damped, hooks and named watches that keep failing, hooks that cannot "
-         "run, an incomplete reload, member data from a cloned disk, and state, history or logs "
-         "that cannot be written. It reports lost data until you remove the file data-loss from "
-         "the data directory.\n\n"
-         "In the network, it looks for blocked UDP, a small MTU, one-way packet loss, "
-         "packets that cannot be decrypted, an unreachable address, two hosts with one "
-         "address or name, and fewer than half of the known members being reachable.\n\n"
+         "that are down or damped, hooks and named watches that keep failing, an incomplete "
+         "reload, member data from a cloned disk, and state or history that cannot be written. It "
+         "reports lost data until you remove the file data-loss from the data directory.\n\n"
+         "In the network, it looks for blocked UDP, a small MTU, packets that cannot be decrypted, "
+         "an unreachable address, two hosts with one address or name, and the loss of most "
+         "members.\n\n"
          "It also reports a missing leader or voter, frequent leader changes, two voter sets, "
-         "rings that differ or have too few owners, locks that were lost or refused or are near "
-         "their limits, and, on a voter, a kept hold whose member is down.\n\n"
+         "rings that differ or have too few owners, locks that were lost or refused, and, on a "
+         "voter, a kept hold whose member has failed.\n\n"
          R"(JSON: {"findings":[{"finding":"...", "evidence":"...", "remedy":"..."}], )"
          R"("notes":["..."]}. --all has the notes in )"
          R"("members":[{"member":"n2", "answered":true, "error":null, "findings":[...], )"

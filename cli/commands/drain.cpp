@@ -66,7 +66,7 @@ void add_drain_commands(CommandTable& table) {
          "The host gives up its ring keys, and all of its service instances go out of use. It "
          "still votes, but leads only if no other host can. The command returns once that host has "
          "stored the drain, which survives restarts of an agent that has a data directory. --for "
-         "is at most 365 days, and counts wall-clock time even while the agent is down."});
+         "is at most 365 days. After a boot, the drain can end up to 2 minutes late."});
     table.add<DrainHost, DrainHost::Off>({"drain off", topic, "End the drain", "drain off"});
     table.add<DrainHost, DrainHost::Status>(
         {"drain status", topic, "Show whether a host is drained", "drain status",

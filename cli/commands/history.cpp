@@ -219,7 +219,8 @@ struct ShowHistory final : MusterdCommand {
     bool follow = false;
 
     void declare(FlagSet& flags) override {
-        flags.option("--member", "MEMBER", request.member, "only events about this member");
+        flags.option("--member", "MEMBER", request.member,
+                     "only events whose subject has this name");
         declare_range_end(flags, api::RangeEnd::Since, request.since_ns,
                           "only events since then: 10m, 09:30, 2026-01-31 or a timestamp");
         declare_range_end(flags, api::RangeEnd::Until, until_ns, "only events up to then")
@@ -310,7 +311,7 @@ void add_history_commands(CommandTable& table) {
     table.add<ShowHistory>(
         {"history", Topic::Diagnostics, "List the changes that this agent has observed",
          "history --since 1h\nhistory --since 2h --until 1h\nhistory --member "
-         "web-5\nhistory --watch",
+         "web-5",
          "Each agent keeps its own history and numbers the changes itself. Times are in UTC. With "
          "--from, expired changes are printed as a gap, as by `muster watch`.\n\n"
          "--since and --until take no change number. --watch cannot be combined with "

@@ -244,11 +244,12 @@ void add_kv_commands(CommandTable& table) {
     table.add<WriteSetting, true>(
         {"kv put", topic, "Set a key", "kv put release v42 --wait\nkv put blocklist -",
          "Returns once the value is stored on this host. With --wait, it exits with code 3 if a "
-         "live member has not confirmed it in time, or if another write has won. It names members "
-         "that have failed or left in a warning, but does not wait for them. The write is never "
+         "live member has not confirmed it in time, or if another write has won. --wait also warns "
+         "of members that have failed or left, but does not wait for them. The write is never "
          "undone. The limits are 1,024 keys, 64 KiB for a value and 512 KiB in total.\n\n"
-         R"(JSON: {"missing":[], "failed":[], "superseded":false}. --wait adds )"
-         R"("stopped":[], the hosts that are shut down, and "copies":3.)"});
+         R"(JSON: {"missing":[], "failed":[], "superseded":false}. Only --wait fills )"
+         R"(the lists. It adds "stopped":[], the hosts that are shut down, and "copies":3. A )"
+         R"(member in `missing` may have the value.)"});
     table.add<GetSetting>({"kv get", topic, "Print a key's value",
                            "kv get release\nkv get maintenance --default off",
                            "Prints the exact bytes, except on a terminal. Exits with code 4 if the "

@@ -143,9 +143,8 @@ struct ForwardFlag {
     bool is_set = false;
 
     void declare(FlagSet& flags) {
-        flags.toggle(
-            "--forward", is_set,
-            "on a host that is not the leader, ask the leader instead of exiting with code 4");
+        flags.toggle("--forward", is_set,
+                     "if another host leads, ask it instead of exiting with code 4");
     }
 };
 
@@ -195,7 +194,7 @@ struct LeaderResign final : Command {
 
     void declare(FlagSet& flags) override {
         flags.option("--hold-off", "DURATION", request.hold_off,
-                     "do not campaign for this long (default: a few election timeouts)");
+                     "start no election for this long (default: a few election timeouts)");
         forwards.declare(flags);
     }
     ExitStatus run(const Context& context) override {
@@ -427,9 +426,10 @@ struct VotersRecover final : Command {
             const Result<api::LeaderReply> reply = context.request(commands::leader);
             if (reply && !context.json()) {
                 context.warn(
-                    "keep the omitted voters off the network until you have erased their votes, or "
-                    "they can elect a second leader and grant locks that are held (see \"Add "
-                    "voters after a recovery\" in docs/maintain.md)");
+                    "keep the omitted voters disconnected from the network and from each other "
+                    "until you have erased their votes, or they can elect a second leader and "
+                    "grant locks that are held (see \"Add voters after a recovery\" in "
+                    "docs/maintain.md)");
             }
             return show_voters(context, reply);
         };
@@ -485,14 +485,15 @@ void add_leader_commands(CommandTable& table) {
          R"("cluster_id":"...", "age_ms":0, "voters":[{"name":"n1", "reachable":true}, ...]})"});
     table.add<LeaderResign>({"leader resign", topic, "Resign, so that a new leader is elected",
                              "leader resign --hold-off 1m",
-                             "Prints the term that ended.\n\n"
+                             "Prints the term that ended. The leadership can return despite "
+                             "--hold-off. To keep it away, drain the host.\n\n"
                              R"(JSON: {"term":7})"});
     table.add<LeaderTransfer>(
         {"leader transfer", topic, "Hand leadership over to another voter", "leader transfer db-2",
-         "Fails without any change if the voter does not respond, has just started, is drained or "
-         "has priority 0. Another voter can still win the election. The text output waits up to "
-         "3 s to name the winner, and the exit code is 0 whichever voter wins. The JSON is that of "
-         "`muster leader resign`."});
+         "Fails without any change if the leader knows that the voter does not respond, has just "
+         "started, is drained or has priority 0. Another voter can still win the election. The "
+         "text output waits up to 3 s to name the winner, and the exit code is 0 whichever voter "
+         "wins. The JSON is that of `muster leader resign`."});
     table.add<LeaderCheckToken>(
         {"leader check-token", topic, "Check whether a fencing token is the newest",
          "leader check-token 7",
@@ -501,10 +502,10 @@ void add_leader_commands(CommandTable& table) {
          R"(JSON: {"newest":true, "term":8})"});
     table.add<LeaderReset>(
         {"leader reset", topic, "Make this host forget its voter set", "leader reset --force",
-         "If `muster leader` reports a conflict between two voter sets, run this on each voter of "
-         "one set. Add --force while that set still has a leader. The hosts take new voter ids, "
-         "and become spares of the other set. Once all voters of a set are reset, its records of "
-         "locks and jobs are lost.\n\n"
+         "If `muster leader` reports a conflict between two voter sets, run this on each voter and "
+         "spare of one set. Add --force while that set still has a leader. The hosts take new "
+         "voter ids, and become spares of the other set. Once all voters of a set are reset, its "
+         "records of locks and jobs are lost.\n\n"
          R"(JSON: {"id":"e111b4e72d689026", "waits_ms":818})"});
     table.add<VotersList>(
         {"voters", topic, "List or change voters", "voters\nvoters replace db-3 db-4 --forward",
@@ -520,26 +521,28 @@ void add_leader_commands(CommandTable& table) {
         {"voters add", topic, "Make a spare an additional voter", "voters add db-4"});
     table.add<VotersChange, VotersChange::Remove>(
         {"voters remove", topic, "Remove a voter without replacing it", "voters remove db-3",
-         "The target becomes the number of remaining voters. The removed host becomes a spare "
-         "while it has `voter = true`. The leader cannot remove itself, and the command fails "
-         "unless a majority of the remaining voters responds."});
+         "The target becomes at most the number of remaining voters. The removed host becomes a "
+         "spare while it has `voter = true`. The leader cannot remove itself, and the command "
+         "fails unless a majority of the remaining voters responds."});
     table.add<VotersChange, VotersChange::Replace>(
         {"voters replace", topic, "Replace a voter with a spare", "voters replace db-3 db-4"});
     table.add<VotersChange, VotersChange::SetTarget>(
         {"voters target", topic, "Set the target number of voters", "voters target 5",
-         "While there are fewer voters than the target, the leader adds spares that have responded "
-         "for 30 s. To go from one odd number to the next, it waits for two spares. A lower target "
-         "removes no voter, so use `muster voters remove` for that."});
+         "While there are fewer voters than the target, the leader adds spares that first "
+         "responded at least 30 s ago. To go from one odd number to the next, it waits for two "
+         "spares. A lower target removes no voter, so use `muster voters remove` for that."});
     table.add<VotersChange, VotersChange::SetLease>(
         {"voters lease", topic, "Change the length of the leader's lease",
          "voters lease 5s --forward",
          "A longer lease survives longer stalls and round trips, but a failover takes that much "
-         "longer. The setting election.timing gives only a new cluster its lease."});
-    table.add<VotersAnnex, true>(
-        {"voters enable-annex", topic, "Store jobs and kept holds in a file of their own",
-         "voters enable-annex",
-         "The annex has room for 1,000 jobs, with their names, and 256 kept holds. The leader "
-         "enables it when it needs the room, unless you have disabled it."});
+         "longer. The setting election.timing gives only a new cluster its lease. The default TTL "
+         "of locks changes at the next election."});
+    table.add<VotersAnnex, true>({"voters enable-annex", topic,
+                                  "Store jobs and kept holds in a file of their own",
+                                  "voters enable-annex",
+                                  "The annex has room for 1,000 jobs, with their names, and 256 "
+                                  "kept holds. While all voters are up, the leader enables it when "
+                                  "it needs the room, unless you have disabled it."});
     table.add<VotersAnnex, false>(
         {"voters disable-annex", topic, "Prepare the voters for a downgrade",
          "voters disable-annex",
@@ -549,10 +552,9 @@ void add_leader_commands(CommandTable& table) {
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",
          "Use this only if the other voters are permanently lost. If they still run, or return "
-         "later, they can elect a second leader and grant locks that are held. Keep them off the "
-         "network until you have erased their votes, as maintain.md in the manual describes. All "
-         "survivors must be running and have no "
-         "leader."});
+         "later, they can elect a second leader and grant locks that are held. Keep them "
+         "disconnected from the network and from each other until you have erased their votes, as "
+         "maintain.md in the manual describes. All survivors must be running and have no leader."});
 }
 
 }  // namespace muster::cli

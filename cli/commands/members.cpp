@@ -415,10 +415,11 @@ void add_member_commands(CommandTable& table) {
     table.add<ListMembers>(
         {"members", Topic::Members, "List the members that this agent knows",
          "members\nmembers --status alive --tag role=web\nmembers --at 10m",
-         "A regex must match the whole value. The statuses are alive, suspect, leaving, left and "
-         "failed. --status alive also matches a suspect member. --status also takes a list, such "
-         "as left,failed. As in Serf, a missing tag counts as empty, so use .+ to require a value. "
-         "To accept several values of one tag, write --tag 'role=web|db'.\n\n"
+         "A regex must match the whole value, but an empty --member or --status selects all. The "
+         "statuses are alive, suspect, leaving, left and failed. --status alive also matches a "
+         "suspect member. --status also takes a list, such as left,failed. As in Serf, a missing "
+         "tag counts as empty, so use .+ to require a value. To accept several values of one tag, "
+         "write --tag 'role=web|db'.\n\n"
          "The filters also apply with --at, which cannot be combined with --watch. A watch"
          " fails when the agent exits.\n\n"
          R"(JSON: {"index":41, "members":[{"name":"n1", "addr":"10.0.0.1", "port":7946, )"
@@ -427,24 +428,24 @@ void add_member_commands(CommandTable& table) {
         {"join", Topic::Members, "Join a cluster through one or more members",
          "join 10.0.0.1 10.0.0.2:7946",
          "The join succeeds if at least one other member is reached. A seed may also be :PORT for "
-         "an agent on this host, or the name of an SRV record. The configured seeds do not change, "
-         "so a host without seeds or an identity does not rejoin by itself after a clean stop, "
-         "unless it has `cluster.rejoin_after_leave`.\n\n"
+         "127.0.0.1, or the name of an SRV record. The configured seeds do not change, so a host "
+         "without seeds or an identity may stay alone after a clean stop, unless it has "
+         "`cluster.rejoin_after_leave`.\n\n"
          "--replay affects only the first join after the agent starts, so it does nothing once the "
          "agent has joined through its seeds. An agent that rejoins by itself, from its data "
-         "directory, receives the recent events that it missed. One that has left and returns "
-         "through this command receives them only with --replay.\n\n"
+         "directory, receives the recent events that it missed. Any other agent needs --replay, "
+         "and can miss them even then.\n\n"
          R"(JSON: {"joined":2, "failed":[{"seed":"10.0.0.3", "error":"..."}]})"});
     table.add<LeaveCluster>(
         {"leave", Topic::Members, "Leave the cluster gracefully and stop the agent",
          "leave\nleave --for-good",
          "A voter that leaves remains a voter. With --for-good, the leader replaces it with a "
-         "spare that has responded for 30 s. If this host was the leader, that happens about 30 s "
-         "after the command returns. The command warns if the host is still a voter. Run `muster "
-         "wait --voters N` on another host before you stop the next voter.\n\n"
+         "spare. If this host was the leader, that happens about 30 s after the command returns. "
+         "With --for-good, the command warns if the host is still a voter. Run `muster wait "
+         "--voters N` on another host before you stop the next voter.\n\n"
          R"(JSON: {"left":true})"});
     table.add<ForceLeave>({"force-leave", Topic::Members, "Mark a failed member as left",
-                           "force-leave web-3\nforce-leave web-3 --prune",
+                           "force-leave web-3",
                            "A live or unknown member is an error.\n\n"
                            R"(JSON: {"left":true})"});
     table.add<ReleaseHold>(
@@ -459,8 +460,8 @@ void add_member_commands(CommandTable& table) {
                          R"(JSON: {"tags": {"role":"web"}})"});
     table.add<ChangeTags, true>({"tags set", Topic::Members, "Add or change tags",
                                  "tags set role=web zone=eu-1",
-                                 "Prints all resulting tags. With a data directory, a tag survives "
-                                 "a restart, unless the configuration sets the same key.\n\n"
+                                 "Prints all resulting tags. With a data directory, a tag that the "
+                                 "configuration does not set normally survives a restart.\n\n"
                                  R"(JSON: {"tags": {"role":"web"}, "index":42})"});
     table.add<ChangeTags, false>({"tags remove", Topic::Members, "Remove tags", "tags remove zone",
                                   "Prints all resulting tags. A tag that the configuration sets "

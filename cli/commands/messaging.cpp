@@ -18,7 +18,7 @@ namespace {
 using format::pluralize;
 using format::printable;
 
-constexpr char payload_help[] = "the payload; - reads it from standard input";
+constexpr char payload_help[] = "the payload; - reads standard input";
 
 // Replaces a payload of "-" with standard input.
 Result<void> read_payload(const Context& context, Bytes& payload) {
@@ -371,9 +371,10 @@ void add_messaging_commands(CommandTable& table) {
          "payloads are in base64.\n\n"
          "With --require-all, the exit code is 4 if no member matches, or if a matching one is "
          "listed as failed or has no hook. It is also 4 if a hook fails, is skipped or prints too "
-         "much. Otherwise it is 3 if a member has not finished in time. A hook that succeeds "
-         "without output counts as a success. A member that has left, as during a reboot, is "
-         "ignored. If --member names such a member, or an unknown one, the exit code is 4.\n\n"
+         "much, although another hook on that member can hide this. Otherwise it is 3 if a member "
+         "has not finished in time. A hook that succeeds without output counts as a success. A "
+         "member that has left, as during a reboot, is ignored. If --member names such a member, "
+         "or an unknown one, the exit code is 4.\n\n"
          R"(JSON: {"type":"ack", "from":"n2"} or {"type":"response", "from":"n2", )"
          R"("payload":"MS4wMgo="}, and finally {"type":"done", "acks":2, "responses":1, )"
          R"("lost":0, "unanswered":[{"from":"n3", "outcome":"failed", "detail":"..."}]}. )"

@@ -348,20 +348,18 @@ void add_ring_commands(CommandTable& table) {
          R"(JSON: {"ring":"default", "fingerprint":"9f0c...", "pending":null, ..., )"
          R"("members":[{"name":"n1", "weight":1, "zone":"", "share":0.34, ...}]})"});
     table.add<RingExport>(
-        {"ring export", topic, "Print a ring's members and points as JSON",
-         "ring export --ring cache",
+        {"ring export", topic, "Print a ring's members and points as JSON", "ring export",
          "A point is a position and an index into `members`.\n\n"
          R"(JSON: {"ring":"default", "fingerprint":"9f0c...", "algorithm":"vnodes", )"
          R"("vnodes":448, "members":[...], "points":[[277632214028,0], ...]})"});
     table.add<RingDiff>(
-        {"ring diff", topic, "Show which keys a change would move, or has moved",
+        {"ring diff", topic, "Show the share of keys whose primary owner changes",
          "ring diff --without web-2\nring diff --with web-5:2\nring diff --at 1h",
          "Give one of --without, --with and --at. A weight is from 0 to 100.\n\n"
          R"(JSON: {"ring":"default", "moved":0.25, "exact":true, ..., "moves":[{"from":"n1",)"
          R"( "to":"n4", "share":0.08}, ...]})"});
     table.add<RingStatus>(
-        {"ring status", topic, "Check that all live agents use the same ring",
-         "ring status --timeout 2s",
+        {"ring status", topic, "Check that all live agents use the same ring", "ring status",
          "Exits with code 4 if a live agent uses a different ring or does not respond. Serf agents "
          "and members that have failed or left are not asked.\n\n"
          R"(JSON: {"fingerprint":"9f0c...", "agree":["n1"], "differ":[], "silent":[], ...})"});

@@ -37,7 +37,7 @@ struct RunAsLeader final : Command {
                      "for cron: do not wait to become leader, and do not resign afterwards");
         flags
             .option("--wait", "DURATION", wait,
-                    "wait at most this long to become leader (default: no limit)")
+                    "wait about this long to become leader (default: no limit)")
             .excludes("--no-wait");
         flags.option("--once", "KEY", once, "run at most once for this key in the whole cluster")
             .not_empty();
@@ -54,8 +54,8 @@ struct RunAsLeader final : Command {
                     "exit code if leadership is lost (default: 4)")
             .range(0, 255);
         flags.option("--name", "NAME", name,
-                     "only one command with this name runs at a time (default: the program's "
-                     "file name)");
+                     "with voters, only one command with this name runs at a time (default: the "
+                     "program's file name)");
         flags.toggle("--unfenced", unfenced,
                      "allow clusters without voters (two leaders are possible)");
         declare_child_flags(flags, children);
@@ -349,9 +349,8 @@ void add_run_command(CommandTable& table) {
          "run --as-leader --no-wait --once backup-2026-01-31 -- /usr/local/bin/backup",
          "Waits until this host is the leader, and runs the command once. If leadership is lost, "
          "the command is terminated before the lease expires, and muster exits instead of waiting "
-         "again. To keep a service running, start it from a unit with Restart=always. Without "
-         "voters, you must add --unfenced. With voters, it works only on a host that has `voter = "
-         "true`.\n\n"
+         "again. To restart it, use a unit with Restart=always. Without voters, you must add "
+         "--unfenced. With voters, it works only on a host that has `voter = true`.\n\n"
          "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
          "after signal N), or with --lost-status if leadership is lost. Exits with code 4 "
          "if the command did not run because this host was not the leader, the name was in"
@@ -362,14 +361,16 @@ void add_run_command(CommandTable& table) {
          "With voters, the command gets its fencing token in $MUSTER_TERM, and the voter set's id "
          "in $MUSTER_CLUSTER. The leader resigns when the command exits, unless another command "
          "holds its lease. A leader that runs no such command hands over to a host where one is "
-         "waiting. Without voters, the leadership does not move for a command.\n\n"
+         "waiting, which can take minutes. Without voters, the leadership does not move for a "
+         "command.\n\n"
          "--no-wait prints nothing if another host is the leader, so cron sends no mail. --grace "
-         "must fit into the lease. With voters, --hold-off moves a failing service to another "
-         "host. It is at most 24h. Two scripts that are started through the same interpreter each "
-         "need a --name.\n\n"
-         "--once requires voters, which commit the key before the command starts. A program that "
-         "is missing or not executable does not use up the key. At most 16 keys can be in use at a "
-         "time, so set --lasts just above the interval of a frequent job, or use `muster once`."});
+         "must be less than 70% of the lease. --hold-off is at most 24h, and applies only if the "
+         "leader resigns. Two scripts that are started through the same interpreter each need a "
+         "--name.\n\n"
+         "--once requires voters, which commit the key before the command starts. A program whose "
+         "file is missing or lacks execute permission does not use up the key. At most 16 keys can "
+         "be in use at a time, so set --lasts just above the interval of a frequent job, or use "
+         "`muster once`."});
 }
 
 }  // namespace muster::cli

@@ -119,8 +119,9 @@ struct MonitorLog final : ClientCommand {
 
     void declare(FlagSet& flags) override {
         flags
-            .option("--log-level", "trace|debug|info|warn|error", level,
-                    "show this level and above (default: info)")
+            .option(
+                "--log-level", "trace|debug|info|warn|error", level,
+                "show this level and above, if the agent's `log_level` includes it (default: info)")
             .assign = [this](const std::string& text) -> std::string {
             level = format::keyword(text);
             if (level == "warning")
@@ -211,24 +212,24 @@ struct ShowVersion final : Command {
 
 void add_status_commands(CommandTable& table) {
     table.add<ShowInfo>(
-        {"info", Topic::Diagnostics, "Show this agent's status and warnings", "info\ninfo --all",
+        {"info", Topic::Diagnostics, "Show this agent's status and warnings", "info",
          "The JSON output always has every counter.\n\n"
          R"(JSON: {"node":"n1", "version":"...", "index":41, "members": {"alive":3, ...}, )"
          R"("rejected": {"decrypt":0, ...}, "health":0, "warnings":[], ...})"});
     table.add<MonitorLog>({"monitor", Topic::Diagnostics, "Stream the agent's log",
-                           "monitor --log-level debug",
-                           R"(JSON: {"time":"...", "level":"info", "text":"..."})"});
+                           "monitor --log-level warn",
+                           R"(JSON: {"time":"...", "level":"err", "text":"..."})"});
     table.add<ReloadConfig>(
         {"reload", Topic::Agent, "Reload the agent's configuration", "reload",
          "Lists the changes that were applied and those that need a restart. If the "
          "configuration is invalid, the agent keeps its current one.\n\n"
          R"(JSON: {"changed":["..."], "needs_restart":[]})"});
-    table.add<ShowConfig>(
-        {"config", Topic::Agent, "Show each setting in effect and its source", "config",
-         "The source is default, profile, file, environment or flag. Secrets are hidden. A"
-         " reloaded value that needs a restart is not in effect, so it is not shown.\n\n"
-         R"(JSON: {"key":"bind", "value":"0.0.0.0:7946", "source":"file", )"
-         R"("where":"/etc/muster/musterd.toml:3"})"});
+    table.add<ShowConfig>({"config", Topic::Agent,
+                           "Show the loaded configuration and each value's source", "config",
+                           "The source is default, profile, file, environment or flag. Secrets are "
+                           "hidden. A reloaded value that needs a restart is not shown.\n\n"
+                           R"(JSON: {"key":"bind", "value":"0.0.0.0:7946", "source":"file", )"
+                           R"("where":"/etc/muster/musterd.toml:3"})"});
     table.add<ShowVersion>(
         {"version", Topic::Agent, "Print the version of this program", "version",
          "If it was built from a git checkout, the commit goes to standard error. An "

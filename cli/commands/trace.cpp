@@ -62,8 +62,7 @@ std::string trace_text(const api::TraceReply& trace) {
 
 void add_trace_commands(CommandTable& table) {
     table.add<TraceMessage>(
-        {"trace", Topic::Diagnostics, "Show how a gossip message spreads",
-         "trace\ntrace --timeout 2s",
+        {"trace", Topic::Diagnostics, "Show how a gossip message spreads", "trace",
          "Prints a tree with each musterd agent under the member that first passed the message on. "
          "Each time is an upper bound that includes the response's return trip. Serf agents "
          "forward the message, but do not respond or run handlers for it.\n\n"

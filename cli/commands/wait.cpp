@@ -128,7 +128,9 @@ struct WaitForCluster final : Command {
                     "count only instances with this tag; repeatable")
             .not_empty()
             .needs("--service");
-        flags.toggle("--leader", conditions.leader, "there is a leader");
+        flags.toggle(
+            "--leader", conditions.leader,
+            "this agent names a leader, possibly itself; add --voters to require an elected one");
         flags
             .option("--voters", "N", conditions.voters,
                     "there are at least N voters, and all are reachable")
@@ -316,9 +318,9 @@ void add_wait_command(CommandTable& table) {
          "wait --members 3 --leader --timeout 30s\nwait --member web-3=left --timeout 1m\n"
          "wait --service web --member web-3 --timeout 1m",
          "All conditions must hold at once. If no agent is running yet, the command waits "
-         "for it. Exits with code 3 if the timeout expires. The JSON then has the unmet "
-         "conditions in `missing`. The command fails if the agent exits, because a "
-         "restarted agent may list live members as failed until it reaches them.\n\n"
+         "for it. Exits with code 3 if the timeout expires. The JSON then has a reason in "
+         "`missing`. The command fails if the agent exits, because a restarted agent may list live "
+         "members as failed until it reaches them.\n\n"
          "--members also counts suspects, and --count is at most 65535. Check --voters before you "
          "stop the next voter. If you have emptied a voter's data directory, run the check on that "
          "host, because it rejoins before it votes again.\n\n"

@@ -29,17 +29,16 @@ std::optional<RunExit> take_exit_signal(const TerminationSignals& signals) {
 }
 
 void declare_child_flags(FlagSet& flags, process::ChildPolicy& policy, std::string_view excluded) {
-    Flag& wait = flags.option(
-        "--wait-children", "DURATION", policy.wait,
-        "how long the command's other processes may run after it exits (default: 10s, or 0s "
-        "for those that have left its session)");
+    Flag& wait = flags.option("--wait-children", "DURATION", policy.wait,
+                              "how long the command's other processes may run after it ends by "
+                              "itself (default: 10s, or 0s for those that have left its session)");
     wait.not_empty().check([](const std::string& text) {
         Duration value{};
         const std::string error = parse_value(text, value);
         return value > std::chrono::hours(24) ? "must be at most 24h, got '" + text + "'" : error;
     });
     Flag& all = flags.toggle("--signal-all", policy.signal_all,
-                             "pass every signal on to all of the command's processes");
+                             "send the forwarded signals to all of the command's processes");
     if (!excluded.empty()) {
         wait.excludes(excluded);
         all.excludes(excluded);

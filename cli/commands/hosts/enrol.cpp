@@ -173,7 +173,7 @@ public:
     void declare(FlagSet& flags) override {
         flags
             .option("--node", "NAME", name_,
-                    "this member's name (default: the agent's, or the host name)")
+                    "this member's name (default: the running agent's, or the host name)")
             .check(check_host_name);
         flags
             .option("--admin-key", "FILE", admin_key_path_,
@@ -395,9 +395,9 @@ private:
 void add_init_command(CommandTable& table) {
     table.add<InitCluster>(
         {"init", Topic::Hosts, "Make this host the first of an encrypted cluster", "init",
-         "Writes the admin key, this host's identity and the first host list, and an empty "
-         "musterd.toml if there is none. It does not start the agent. If the agent is running in "
-         "an encrypted cluster, that cluster keeps its key.\n\n"
+         "Writes the admin key, this host's identity and the first host list. Without --identity, "
+         "it also writes an empty musterd.toml if there is none. It does not start the agent. If "
+         "the agent is running in an encrypted cluster, that cluster keeps its key.\n\n"
          "--force replaces a lost or stolen admin key. Each other host that you trust then needs a "
          "new identity, and the cluster needs a new key. Follow the steps of security.md in the "
          "manual.\n\n"
@@ -410,9 +410,9 @@ void add_init_command(CommandTable& table) {
 void add_enrol_command(CommandTable& table) {
     table.add<EnrolHost>(
         {"enrol", Topic::Hosts, "Store the identity from `muster invite`", "enrol < n2.identity",
-         "Reads the identity from standard input, and refuses a damaged one. It writes an empty "
-         "musterd.toml if there is none, and does not start the agent. The spelling enroll works "
-         "too.\n\n"
+         "Reads the identity from standard input, and refuses a damaged one. Without --identity, "
+         "it writes an empty musterd.toml if there is none. It does not start the agent. The "
+         "spelling enroll works too.\n\n"
          "The command checks the identity with the hosts that it names. If all that answer have "
          "evicted it, the command fails without overwriting anything. If none answers, it warns "
          "and stores the identity unchecked. That is always the case in a cluster with a "

@@ -201,7 +201,9 @@ void add_host_commands(CommandTable& table) {
          "LIST is current if the host has stored this agent's list, changing during a key change, "
          "and saving until the list is on its disk. It is behind if the host has an older list, "
          "conflict after two separate evictions, and unknown if the host has not answered. A "
-         "member that was never invited is unlisted. KEY is the fingerprint of the gossip key.\n\n"
+         "member that was never invited is unlisted, and one that is being removed is evicted. KEY "
+         "is the fingerprint of the gossip key. LIST and KEY show a host's last answer, which may "
+         "be old.\n\n"
          R"(JSON: {"enrolled":true, "self":"n1", "key":"1a2b3c4d", "key_changes":0, "hosts":[)"
          R"({"name":"n1", "state":"current", "status":"alive", "key":"1a2b3c4d", "answered":true}]})"});
     add_evict_command(table);

@@ -20,8 +20,9 @@ struct GenerateKey final : Command {
     std::string path;
 
     void declare(FlagSet& flags) override {
-        flags.option("--keyring", "FILE", path,
-                     "write the key to this new keyring file instead of printing it");
+        flags.option(
+            "--keyring", "FILE", path,
+            "write the key to this new keyring file instead of printing it (ignored if empty)");
     }
 
     ExitStatus run(const Context& context) override {

@@ -45,10 +45,8 @@ struct KeyOperation final : Command {
     std::string key;
 
     void declare(FlagSet& flags) override {
-        if (command != nullptr) {
-            flags.argument("KEY", key, "the key in base64; - reads it from standard input")
-                .required();
-        }
+        if (command != nullptr)
+            flags.argument("KEY", key, "the key in base64; - reads standard input").required();
     }
 
     void warn_of_absent(const Context& context, std::span<const Bytes> names) const {

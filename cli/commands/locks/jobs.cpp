@@ -48,8 +48,7 @@ void add_job_commands(CommandTable& table) {
     table.add<ListJobsCommand>({"jobs", Topic::Locks, "List or remove the jobs of `muster once`",
                                 "jobs\njobs remove report"});
     table.add<ListJobsCommand>(
-        {"jobs list", Topic::Locks, "List each job with its last period and host",
-         "jobs list\njobs list --format json",
+        {"jobs list", Topic::Locks, "List each job with its last period and host", "jobs list",
          "PERIOD is the start of the last period that was claimed, and MEMBER claimed it. A name "
          "or member that neither the leader nor this agent's history knows is shown as - (null in "
          "JSON). Fails if there is no leader.\n\n"
@@ -57,7 +56,7 @@ void add_job_commands(CommandTable& table) {
          R"("start":"2026-01-02T03:00:00.000Z", "end":"2026-01-02T04:00:00.000Z"}]})"});
     table.add<RemoveJobCommand>(
         {"jobs remove", Topic::Locks, "Forget a job, so that its period can be claimed again",
-         "jobs remove report\njobs remove --id 5f1c0e9a7b23",
+         "jobs remove report",
          "The next `muster once` runs the job, even if it has already run in this period. A run in "
          "progress is not stopped. Also succeeds if there is no such job.\n\n"
          R"(JSON: {"removed":true}, or false if there was no such job)"});

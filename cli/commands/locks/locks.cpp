@@ -46,7 +46,7 @@ struct LockCommand final : Command {
                                  std::chrono::milliseconds(locks::max_ttl_ms), "2s to 60s"));
         flags
             .option("--wait", "DURATION", options.wait,
-                    "wait at most this long for the lock (default: no limit)")
+                    "wait about this long for the lock (default: no limit)")
             .not_empty()
             .excludes("--no-wait");
         flags.toggle("--no-wait", options.no_wait, "exit with code 4 if the lock is busy");
@@ -163,30 +163,29 @@ void add_lock_commands(CommandTable& table) {
          "lock backup --limit 3 -- /usr/local/bin/backup\n"
          "lock upgrade --limit 2 --keep -- /usr/local/bin/upgrade",
          "Waits for the lock in the order of arrival, runs the command, and releases the lock when "
-         "it exits. Drained hosts wait behind the others. It works on any member of a cluster that "
-         "has voters. The command keeps running through a change of leader or a restart of the "
-         "agent, provided that the lease is renewed in time. Otherwise it is terminated before the "
-         "lease expires. $MUSTER_LOCK_TOKEN holds its fencing token.\n\n"
+         "it exits. Drained hosts wait behind the others. The cluster needs voters, but this host "
+         "need not be one. The command keeps running through a change of leader or a restart of "
+         "the agent, provided that the lease is renewed in time. Otherwise it is terminated before "
+         "the lease expires. $MUSTER_LOCK_TOKEN holds its fencing token.\n\n"
          "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
          "after signal N), or with --lost-status if the lock is lost. Exits with code 4 if"
          " the lock was not acquired in time, and with code 1 after an error.\n\n"
          "The command also gets the lock's name in $MUSTER_LOCK, its slot, counted from 0,"
          " in $MUSTER_LOCK_SLOT, and the voter set's id in $MUSTER_CLUSTER.\n\n"
          "A waiter prints what it waits for to standard error, and keeps waiting while there is no "
-         "agent or no leader. Even --no-wait waits up to 10s for a leader. It also waits while a "
-         "new leader waits for earlier holders, which can take a minute. SIGTERM, SIGINT and "
-         "SIGHUP end the wait with code 128+N, or are passed on once the command runs.\n\n"
+         "agent or no leader. Even --no-wait waits up to 10s for a leader. A new leader may grant "
+         "no locks for a minute, and --no-wait waits for that too. SIGTERM, SIGINT and SIGHUP end "
+         "the wait with code 128+N, or are passed on once the command runs.\n\n"
          "With --keep, the lock belongs to the member, and the command is not supervised. Another "
          "--keep command on that member starts at once, even while the first still runs. --keep "
          "needs full access, which app_users and lock_users lack.\n\n"
          "--limit is from 1 to 256, --ttl is from 2 to 60 whole seconds, and --grace must be less "
          "than 70% of the TTL."});
     table.add<ListLocks>(
-        {"locks", topic, "List the holders of locks, and their waiters",
-         "locks\nlocks backup --format json",
-         "The waiter that is next comes first. AGE is the time since the grant, or since the wait "
-         "began. It is - (null in JSON) if the leader does not know it. Fails if there is no "
-         "leader.\n\n"
+        {"locks", topic, "List the holders of locks, and their waiters", "locks",
+         "Waiters are listed in the order of arrival. AGE is the time since the grant, or since "
+         "the wait began. It is - (null in JSON) if the leader does not know it. Fails if there is "
+         "no leader.\n\n"
          R"(JSON: {"locks":[{"name":"backup", "limit":1, "holders":[{"member":"n1", )"
          R"("slot":0, "token":"4294967298", "ttl_ms":10000, "kept":false, )"
          R"("age_ms":5200, "revoked":false}], )"
@@ -208,8 +207,8 @@ void add_lock_commands(CommandTable& table) {
          "on the others. Exits with code 1 if the period could not be claimed, for example"
          " because there is no leader.\n\n"
          "The other members print a message only on a terminal or to systemd's journal. A program "
-         "that is missing or not executable gives code 127 or 126, and leaves the period to "
-         "another member.\n\n"
+         "whose file is missing or lacks execute permission gives code 127 or 126, and leaves the "
+         "period to another member.\n\n"
          "--every is at most 366d, in whole seconds. The command gets the period's start in "
          "$MUSTER_PERIOD, in seconds since 1970. It is not supervised, and is not repeated if it "
          "fails. A run that outlasts its period can overlap the next one, unless it also takes a "

@@ -16,7 +16,7 @@ namespace {
 // Declares the argument NAME[.ID], which sets the request's name and ID.
 template <class Request>
 void declare_instance(FlagSet& flags, Request& request) {
-    flags.argument("NAME[.ID]", request.name, "the service, and the ID of one of several instances")
+    flags.argument("NAME[.ID]", request.name, "the service, and optionally the instance's ID")
         .required()
         .assign = [&request](const std::string& text) -> std::string {
         const Result<cluster::InstanceName> name = cluster::InstanceName::parse(text);
@@ -64,8 +64,8 @@ struct RunService final : Command {
             .not_empty();
         flags
             .option("--linger", "DURATION", linger,
-                    "time from detaching to passing a termination signal on (default: 2s, and then "
-                    "until this host has left the service's rings)")
+                    "time from detaching to passing a termination signal on (default: 2s, and "
+                    "usually until this host has left the service's rings)")
             .not_empty();
         declare_child_flags(flags, children);
         flags.argument("CMD", command, "the command and its arguments").required();
@@ -210,15 +210,15 @@ void add_local_service_commands(CommandTable& table) {
          "while the agent is down.\n\n"
          "The --ready options are tried every 250ms, for up to 10s each, until they have passed "
          "once. SCRIPT gets the instance's address in MUSTER_ADDR.\n\n"
-         "On SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the command gets the "
-         "signal after --linger, so that other hosts have time to stop using it. A second signal "
-         "ends the wait.\n\n"
+         "If only muster gets SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the "
+         "command gets the signal after --linger, so that other hosts have time to stop using it. "
+         "A second signal ends the wait. Ctrl-C reaches the command at once.\n\n"
          "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
          "after signal N).\n\n"
          "--linger is at most 1h. SIGHUP, SIGUSR1 and SIGUSR2 are passed on at once. Signals go to "
-         "the command's main process. If that is a shell, the signals that stop it also go to its "
-         "children. Processes that remain after --wait-children, or after muster itself is killed, "
-         "get SIGTERM, and SIGKILL 10s later.\n\n"
+         "the command's main process. If that is a shell, stopping it also stops its children. "
+         "Processes that remain after --wait-children, or after muster itself is killed, get "
+         "SIGTERM, and SIGKILL 10s later.\n\n"
          "An undeclared instance needs --port, may have a --weight from 0 to 100, and is listed "
          "only while it is attached. A declared instance needs an `attached` check. If it has "
          "none, or if the options contradict the declaration, muster exits with code 1 without "
@@ -236,19 +236,19 @@ void add_local_service_commands(CommandTable& table) {
     table.add<DrainService, false>(
         {"service drain", topic, "Stop or resume the traffic to one instance",
          "service drain on web --for 10m\nservice drain off web --member web-2",
-         "A drained instance stays out of use, even if it restarts. With a data directory, the "
-         "drain also survives a restart of the agent or the host. The command returns once the "
-         "instance's host has stored the change. Without on or off, it starts a drain.\n\n"
+         "A drained instance stays out of use if it restarts, but not if it is deregistered. With "
+         "a data directory, the drain also survives a restart of the agent or the host. The "
+         "command returns once the instance's host has stored the change. Without on or off, it "
+         "starts a drain.\n\n"
          R"(JSON: {"drained":true})"});
     table.add<DrainService, true>({"service undrain", topic, "The same as `service drain off`",
                                    "service undrain web", R"(JSON: {"drained":false})"});
-    table.add<TagService>(
-        {"service tags", topic, "Change an instance's tags",
-         "service tags db --add primary --remove replica --member db-2\nservice tags db --reset",
-         "Applies all changes in one step, and prints the resulting tags. The changes apply on top "
-         "of the declared or registered tags. They survive reloads and, with a data directory, "
-         "restarts.\n\n"
-         R"(JSON: {"instance_tags":["primary"]})"});
+    table.add<TagService>({"service tags", topic, "Change an instance's tags",
+                           "service tags db --add primary --remove replica --member db-2",
+                           "Applies all changes in one step, and prints the resulting tags. "
+                           "Differences from the declared or registered tags survive reloads and, "
+                           "with a data directory, restarts of the agent.\n\n"
+                           R"(JSON: {"instance_tags":["primary"]})"});
 }
 
 }  // namespace muster::cli

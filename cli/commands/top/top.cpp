@@ -195,12 +195,12 @@ struct ShowTop final : Command {
 
 void add_top_command(CommandTable& table) {
     table.add<ShowTop>(
-        {"top", Topic::Diagnostics, "Show a live view of the cluster", "top\ntop --once",
+        {"top", Topic::Diagnostics, "Show a live view of the cluster", "top",
          "Shows the members, suspicions, leader, ring, services, locks and recent changes, and "
          "keeps "
          "running while the agent restarts. Set $NO_COLOR to disable colours. There is no "
          "JSON output.\n\n"
-         "Press ? for an explanation of the keys and the columns, and q to quit.\n\n"
+         "Press ? for help, and q to quit.\n\n"
          "A narrow terminal hides some columns. --once prints all members."});
 }
 
