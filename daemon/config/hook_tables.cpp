@@ -241,8 +241,9 @@ const std::vector<Option>& hook_options() {
         {"hook",
          "member",
          {Text},
-         "A regular expression for the member's name. It applies to member events, service events "
-         "and `conflict`, so `on` must include one of them. Other events pass."},
+         "A regular expression for the member's name, ignored if empty. It applies to member "
+         "events, service events and `conflict`, so `on` must include one of them. Other events "
+         "pass."},
         {"hook",
          "tags",
          {Pairs},
@@ -261,10 +262,9 @@ const std::vector<Option>& hook_options() {
          "Where the hook runs. With `always`, it runs on every agent that has it. With `leader`, "
          "it normally runs only on the leader; see hooks.md. With `quorum`, an agent skips the "
          "event unless it reaches a majority of the voters, so the hook needs voters. With "
-         "`majority`, an agent skips it unless at least half of the known members are alive. "
-         "`leader` is rejected with the election mode `off`, or with a `batch` or `debounce` of a "
-         "minute or more. `quorum` is rejected with the modes `view` and `off`. Default: "
-         "`always`."},
+         "`majority`, an agent skips it if it seems to be in a minority; see hooks.md. `leader` is "
+         "rejected with the election mode `off`, or with a `batch` or `debounce` of a minute or "
+         "more. `quorum` is rejected with the modes `view` and `off`. Default: `always`."},
         {"hook",
          "timeout",
          {Time},
@@ -274,22 +274,22 @@ const std::vector<Option>& hook_options() {
         {"hook",
          "concurrency",
          {Number},
-         "Calls that may run at once, 1 to 64. Calls for the same member run in order. Default: "
-         "`1`."},
+         "The most calls that run at once for events other than queries, 1 to 64. A member's "
+         "`member-*` events run in order. Default: `1`."},
         {"hook", "queue", {Number}, "Limit on pending events, 1 to 1000000. Default: `10000`."},
         {"hook",
          "batch",
          {Time},
          "Group the member events and user events that arrive within this time of the first, at "
-         "most 1h. Each call gets up to 200 events of one kind, and each member's events stay in "
-         "order. By default, each event gets its own call. Not allowed with `debounce` or "
-         "queries."},
+         "most 1h. Each call gets up to 200 events of one type, such as `user`, and each member's "
+         "events stay in order. By default, each event gets its own call. Not allowed with "
+         "`debounce` or queries."},
         {"hook",
          "debounce",
          {Time},
-         "Merge a member's events into one, delivered once it has had none for this long, at most "
-         "1h. Only the events in `on` count, so list `member-join` too if a return should cancel a "
-         "failure. `on` must include a member event, and no query. Default: `0s`."},
+         "Merge a member's `member-*` events into one, delivered once it has had none for this "
+         "long, at most 1h. Only the events in `on` count, so list `member-join` too if a return "
+         "should cancel a failure. `on` must include a member event, and no query. Default: `0s`."},
         {"hook",
          "json",
          {Text},
@@ -307,9 +307,8 @@ const std::vector<Option>& hook_options() {
          "share_error_output",
          {Switch},
          "If the hook fails, show the end of its output to other members, in the outcome of a "
-         "query "
-         "and in `muster doctor`. Any member can ask, so the output must not contain secrets. "
-         "Default: `false`."},
+         "query and, while it is retried, in `muster doctor`. Any member can ask, so the output "
+         "must not contain secrets. Default: `false`."},
     };
     return options;
 }
