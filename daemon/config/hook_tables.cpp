@@ -250,7 +250,7 @@ const std::vector<Option>& hook_options() {
          "A table of up to 16 regular expressions for the member's tags. A missing tag counts as "
          "empty. A change also matches if the member was live and its previous tags match. A "
          "service event has the tags from while its instance was healthy. `on` must include a "
-         "member or service event, and other events pass."},
+         "member event, `service-up` or `service-down`, and other events pass."},
         {"hook",
          "whose",
          {Text},

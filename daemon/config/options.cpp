@@ -1132,7 +1132,8 @@ std::vector<Option> all_options() {
          duration_field<&ClusterConfig::user_quiescent_period>(),
          "Deliver coalesced events once none has arrived for this long; 0s disables coalescing."},
         {"cluster", "query_size_limit", size_field<&ClusterConfig::query_size_limit>(128, 65000),
-         "Size limit in bytes for queries that this agent sends."},
+         "Size limit in bytes for queries that this agent sends. A query must also fit into "
+         "`swim.packet_budget`."},
         {"cluster", "query_response_size_limit",
          size_field<&ClusterConfig::query_response_size_limit>(128, 65000),
          "Size limit in bytes for this agent's query responses."},
