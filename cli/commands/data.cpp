@@ -199,15 +199,14 @@ void add_data_commands(CommandTable& table) {
                         "KiB in total. Put -- before a value that starts with a dash.\n\n"
                         R"(JSON: {"changed":true})"});
     table.add<DataGet>(
-        {"data get", topic, "Print the value of a member's key",
-         "data get routes\ndata get routes --member n2",
+        {"data get", topic, "Print the value of a member's key", "data get routes --member n2",
          "Prints the exact bytes, except on a terminal. Exits with code 4 if the key is not set. "
          "Another member's latest write may not be visible yet. Waits up to 5s if a live member's "
          "copy is known to be stale. If the copy is still stale, prints the old value and exits "
          "with code 3.\n\n"
          R"(JSON: {"key":"routes", "value":"10.1.0.0/16", "stale":false})"});
     table.add<DataList>(
-        {"data list", topic, "List the keys of all members", "data list\ndata list --prefix ssh/",
+        {"data list", topic, "List the keys of all members", "data list",
          R"(JSON: {"index":7, "members":[{"member":"n2", "status":"alive", "stale":false, )"
          R"("data": {"routes":"10.1.0.0/16"}}], "next":null})"});
     table.add<DataDelete>({"data remove", topic, "Remove one of this member's keys",

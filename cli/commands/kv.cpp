@@ -251,11 +251,11 @@ void add_kv_commands(CommandTable& table) {
          R"(the lists. It adds "stopped":[], the hosts that are shut down, and "copies":3. A )"
          R"(member in `missing` may have the value.)"});
     table.add<GetSetting>({"kv get", topic, "Print a key's value",
-                           "kv get release\nkv get maintenance --default off",
+                           "kv get maintenance --default off",
                            "Prints the exact bytes, except on a terminal. Exits with code 4 if the "
                            "key is not set and there is no --default.\n\n"
                            R"(JSON: {"key":"release", "value":"v42"})"});
-    table.add<ListSettings>({"kv list", topic, "List the keys", "kv list\nkv list --prefix app/",
+    table.add<ListSettings>({"kv list", topic, "List the keys", "kv list",
                              R"(JSON: {"index":7, "entries":[{"key":"release", "value":"v42", )"
                              R"("writer":"n1", "time":"..."}]})"});
     table.add<WriteSetting, false>(

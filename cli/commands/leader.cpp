@@ -501,7 +501,7 @@ void add_leader_commands(CommandTable& table) {
          "it. In the last case, `newest` is null.\n\n"
          R"(JSON: {"newest":true, "term":8})"});
     table.add<LeaderReset>(
-        {"leader reset", topic, "Make this host forget its voter set", "leader reset --force",
+        {"leader reset", topic, "Make this host forget its voter set", "leader reset",
          "If `muster leader` reports a conflict between two voter sets, run this on each voter and "
          "spare of one set. Add --force while that set still has a leader. The hosts take new "
          "voter ids, and become spares of the other set. Once all voters of a set are reset, its "

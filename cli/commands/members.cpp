@@ -437,8 +437,7 @@ void add_member_commands(CommandTable& table) {
          "and can miss them even then.\n\n"
          R"(JSON: {"joined":2, "failed":[{"seed":"10.0.0.3", "error":"..."}]})"});
     table.add<LeaveCluster>(
-        {"leave", Topic::Members, "Leave the cluster gracefully and stop the agent",
-         "leave\nleave --for-good",
+        {"leave", Topic::Members, "Leave the cluster gracefully and stop the agent", "leave",
          "A voter that leaves remains a voter. With --for-good, the leader replaces it with a "
          "spare. If this host was the leader, that happens about 30 s after the command returns. "
          "With --for-good, the command warns if the host is still a voter. Run `muster wait "
@@ -469,8 +468,7 @@ void add_member_commands(CommandTable& table) {
                                   R"(JSON: {"tags": {"role":"web"}, "index":42})"});
     table.add_alias("delete");
     table.add<EstimateRtt>(
-        {"rtt", Topic::Diagnostics, "Estimate the round-trip time between two members",
-         "rtt web-1\nrtt web-1 db-2",
+        {"rtt", Topic::Diagnostics, "Estimate the round-trip time between two members", "rtt web-1",
          "The estimate comes from network coordinates, not from a new measurement.\n\n"
          R"(JSON: {"a":"n1", "b":"n2", "rtt_ms":0.64})"});
 }

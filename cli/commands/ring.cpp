@@ -332,7 +332,7 @@ void add_ring_commands(CommandTable& table) {
                      "ring owners user:42\nring show"});
     table.add<RingOwners>(
         {"ring owners", topic, "Print the members that own each key",
-         "ring owners user:42\nring owners -n 2 --distinct-zones user:42 user:43",
+         "ring owners -n 2 --distinct-zones user:42 user:43",
          "Exits with code 4 if a key has no owner. The first owner is the primary. Agents with the "
          "same ring fingerprint put a key's owners in the same order.\n\n"
          "Standard input may have CRLF line ends, and may be UTF-8 or UTF-16 with a byte order "

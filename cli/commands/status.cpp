@@ -216,8 +216,7 @@ void add_status_commands(CommandTable& table) {
          "The JSON output always has every counter.\n\n"
          R"(JSON: {"node":"n1", "version":"...", "index":41, "members": {"alive":3, ...}, )"
          R"("rejected": {"decrypt":0, ...}, "health":0, "warnings":[], ...})"});
-    table.add<MonitorLog>({"monitor", Topic::Diagnostics, "Stream the agent's log",
-                           "monitor --log-level warn",
+    table.add<MonitorLog>({"monitor", Topic::Diagnostics, "Stream the agent's log", "monitor",
                            R"(JSON: {"time":"...", "level":"err", "text":"..."})"});
     table.add<ReloadConfig>(
         {"reload", Topic::Agent, "Reload the agent's configuration", "reload",

@@ -402,8 +402,8 @@ void add_init_command(CommandTable& table) {
          "new identity, and the cluster needs a new key. Follow the steps of security.md in the "
          "manual.\n\n"
          "--force keeps the host in its cluster, also on a cloned disk. To start a separate "
-         "cluster, first stop the agent, empty its data directory, and remove `join`, `voter` and "
-         "`expect` from the configuration.\n\n"
+         "cluster, first stop the agent, empty its data directory, and remove `join`, `voter`, "
+         "`expect` and `keyring` from the configuration.\n\n"
          R"(JSON: {"name":"n1", "key":"1a2b3c4d", "admin_key":"...", "identity":"..."})"});
 }
 
@@ -419,7 +419,7 @@ void add_enrol_command(CommandTable& table) {
          "`label`.\n\n"
          "It also warns if an agent has used the data directory. Empty that directory if the host "
          "is new to the cluster or was evicted from it, unless that cluster needs its vote for a "
-         "majority.\n\n"
+         "majority. Then also remove any `keyring` setting that points into it.\n\n"
          R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});
     table.add_alias("enroll");
 }

@@ -303,8 +303,9 @@ void add_evict_command(CommandTable& table) {
         {"evict", Topic::Hosts, "Remove a host, and replace the key that it knows", "evict n3",
          "Run it on any other member, with the admin key. The host may be running, or may have "
          "failed or left. The eviction takes about 7 s, and no agent restarts. It needs your "
-         "confirmation, or --yes, if the new key would cut off live members that have no identity, "
-         "or if the voters would lose their majority.\n\n"
+         "confirmation, or --yes, if the new key would cut off live members that do not answer "
+         "with an identity, or if the voters would lose their majority or could never regain "
+         "it.\n\n"
          "If other invited hosts have not confirmed the new key, for example because they are shut "
          "down, the command names them and exits with code 3. The eviction still holds, and those "
          "hosts catch up when they return.\n\n"

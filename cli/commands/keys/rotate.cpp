@@ -197,8 +197,7 @@ void RotateKeys::report(const Context& context, const std::string& text, std::st
 
 void add_rotate_command(CommandTable& table) {
     table.add<RotateKeys>(
-        {"keys rotate", Topic::Agent, "Replace the cluster's key with a new one",
-         "keys rotate\nkeys rotate --resume",
+        {"keys rotate", Topic::Agent, "Replace the cluster's key with a new one", "keys rotate",
          "On a host with an identity, this works like `muster evict` without evicting anyone. It "
          "needs the admin key, and hosts that are down catch up by themselves. Anyone with a copy "
          "of an identity can fetch the new key too. The rest of this text is about a shared "

@@ -222,8 +222,9 @@ void add_local_service_commands(CommandTable& table) {
          "An undeclared instance needs --port, may have a --weight from 0 to 100, and is listed "
          "only while it is attached. A declared instance needs an `attached` check. If it has "
          "none, or if the options contradict the declaration, muster exits with code 1 without "
-         "starting the command. If the agent is down or refuses the instance, muster prints the "
-         "reason and retries."});
+         "starting the command. It also does so if `service tags` has removed an --instance-tag, "
+         "so omit that option for a declared instance. If the agent is down or refuses the "
+         "instance, muster prints the reason and retries."});
     table.add<ReportService, true>(
         {"service pass", topic, "Report that an instance works", "service pass worker",
          R"(The instance must be declared with check = "ttl". It goes down unless the next )"
@@ -238,8 +239,8 @@ void add_local_service_commands(CommandTable& table) {
          "service drain on web --for 10m\nservice drain off web --member web-2",
          "A drained instance stays out of use if it restarts, but not if it is deregistered. With "
          "a data directory, the drain also survives a restart of the agent or the host. The "
-         "command returns once the instance's host has stored the change. Without on or off, it "
-         "starts a drain.\n\n"
+         "command returns once the instance's host has stored the change, and fails if it cannot. "
+         "Without on or off, it starts a drain.\n\n"
          R"(JSON: {"drained":true})"});
     table.add<DrainService, true>({"service undrain", topic, "The same as `service drain off`",
                                    "service undrain web", R"(JSON: {"drained":false})"});
