@@ -68,11 +68,11 @@ std::string overtaken_advice(const std::vector<api::DeadLetterInfo>& letters) {
     }
     if (seqs.empty())
         return "";
-    std::string text = "\nAn overtaken letter is out of date. Remove it instead of replaying it:\n";
+    std::string text = "\nIf an overtaken letter is out of date, remove it:\n";
     for (const auto& [hook, numbers] : seqs)
         text.append("  muster hooks remove ").append(printable(hook)).append(numbers).append("\n");
     if (has_user_events)
-        text += "Replay an overtaken user event only if the later one does not replace it.\n";
+        text += "User events can arrive out of order, so check first which one is newer.\n";
     return text;
 }
 

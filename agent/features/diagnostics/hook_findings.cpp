@@ -26,7 +26,7 @@ api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
     std::string remedy = "list them with muster hooks list --dead " + hook.name;
     if (hook.overtaken > 0) {
         evidence += ", and later events have overtaken " + std::to_string(hook.overtaken);
-        remedy += ", and discard the overtaken ones with muster hooks remove " + hook.name + " SEQ";
+        remedy += ", and discard the obsolete ones with muster hooks remove " + hook.name + " SEQ";
     }
     if (hook.overtaken < hook.dead)
         remedy += "; fix the hook, then run muster hooks replay " + hook.name + " --all";
