@@ -176,7 +176,7 @@ struct LockInfo {
     Bytes name = {};
     std::uint64_t limit = 0;               // the holders' smallest, or else the first waiter's
     std::vector<LockHolder> holders = {};  // sorted by slot
-    std::vector<LockWaiter> waiters = {};  // the next in line first
+    std::vector<LockWaiter> waiters = {};  // in the order of arrival
 
     Fields fields() {
         return {{"Name", "name", name},

@@ -399,7 +399,7 @@ components:
               revoked: {type: boolean}
         waiters:
           type: array
-          description: The next in line first
+          description: In the order of arrival
           items:
             type: object
             required: [member, place, age_ms]
