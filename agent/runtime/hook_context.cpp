@@ -23,7 +23,7 @@ hooks::Caller hook_caller(const NodeDriver& driver, const Bytes& name,
         caller.term = presumed->term;
     }
     if (status.mode == election::Mode::Quorum)
-        caller.quorum = hooks::has_quorum(status);
+        caller.quorum = hooks::quorum_of(driver.node(), status).is_reached();
     return caller;
 }
 

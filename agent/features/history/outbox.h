@@ -49,6 +49,7 @@ struct Delivery {
     bool is_replay = false;
     // A member's address and tags, only for comparing. Empty if unknown, as after a restart.
     Bytes details = {};
+    std::int64_t clock_ns = 0;  // Change::clock_ns, or 0 if the delivery was loaded from the outbox
 };
 
 // The outcome of a delivery. Recording it is idempotent.

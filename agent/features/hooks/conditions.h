@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "swim/base/bytes.h"
@@ -25,12 +26,22 @@ struct Line {
 struct Conditions {
     bool is_leader = false;
     bool leader_known = false;
-    bool quorum = false;
+    bool quorum = false;               // Quorum::is_claimed()
+    bool quorum_is_doubted = false;    // it is claimed, but not Quorum::is_reached()
     bool quorum_may_be_stale = false;  // on a non-voter, which learns it from lookups
+    bool has_fresh_leader = false;     // Quorum::has_fresh_leader()
+    bool voters_seem_alive = false;    // the member list does not rule out a quorum
     bool majority = false;             // at least half of the known members are alive
+    // The agent still looks for its cluster and remembers no member, so `majority` proves nothing.
+    bool knows_no_cluster = false;
     // No member has responded recently, so `majority` may be stale. It will soon be clear.
     bool isolated = false;
-    bool has_view = true;  // false while there are history::UnreachedMembers
+    bool has_suspects = false;
+    // Returns true if the agent lists this member as failed, and it does not respond.
+    std::function<bool(BytesView)> is_failed = [](BytesView) { return false; };
+    bool has_view = true;         // false while there are history::UnreachedMembers
+    bool is_starting = false;     // it has run for less than startup_period
+    bool awaits_address = false;  // its host has no address yet
     bool is_leaving = false;
     bool journal_fails = false;
     Line line = {};

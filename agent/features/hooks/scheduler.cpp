@@ -15,28 +15,6 @@ namespace muster::hooks {
 
 namespace {
 
-enum class Verdict : std::uint8_t { Run, Wait, Skip };
-
-Verdict evaluate(Spec::Only only, const Conditions& conditions, bool wait_expired) {
-    switch (only) {
-        case Spec::Only::Always:
-            return Verdict::Run;
-        case Spec::Only::Leader:
-            if (conditions.is_leader)
-                return Verdict::Run;
-            return conditions.leader_known || wait_expired ? Verdict::Skip : Verdict::Wait;
-        case Spec::Only::Quorum:
-            if (conditions.quorum)
-                return Verdict::Run;
-            return conditions.quorum_may_be_stale && !wait_expired ? Verdict::Wait : Verdict::Skip;
-        case Spec::Only::Majority:
-            break;
-    }
-    if (!conditions.majority || (conditions.isolated && wait_expired))
-        return Verdict::Skip;
-    return conditions.isolated ? Verdict::Wait : Verdict::Run;
-}
-
 // The pause after a run could not be started. It is shorter than any retry delay, so other pending
 // deliveries are tried before that one.
 constexpr Duration start_backoff = std::chrono::milliseconds(500);
@@ -97,7 +75,9 @@ constexpr std::size_t max_groups_examined = 32;
 }  // namespace
 
 bool may_run(Spec::Only only, const Conditions& conditions) {
-    return evaluate(only, conditions, /*wait_expired=*/true) == Verdict::Run;
+    if (needs_large_side(only))
+        return side_of(only, conditions) == Side::Large;
+    return only == Spec::Only::Always || conditions.is_leader;
 }
 
 Duration retry_delay(unsigned attempts, Random& random) {
@@ -119,6 +99,7 @@ struct Scheduler::HookState {
     }
     bool needs_quorum() const { return queue.spec().only == Spec::Only::Quorum; }
     void on_dropped(std::uint64_t seq) {
+        unjudged.erase(seq);
         if (coordinator)
             coordinator->on_dropped(seq);
     }
@@ -129,8 +110,12 @@ struct Scheduler::HookState {
     Survey survey;
     HookStatus stats;
     DeliveryQueue::GroupId last_trial = 0;
-    DeliveryQueue::GroupId on_trial = 0;         // the running trial, or 0
-    TimePoint wait_deadline = never;             // end of the wait for a leader or a majority
+    DeliveryQueue::GroupId on_trial = 0;  // the running trial, or 0
+    // The queued failures whose side is not known yet, by sequence number.
+    std::map<std::uint64_t, SplitGuard::Failure> unjudged;
+    TimePoint unjudged_deadline = never;
+    TimePoint waits_since = never;               // since when a due run has waited for its side
+    TimePoint wait_deadline = never;             // end of the wait for a leader or a side
     TimePoint backoff_until = TimePoint::min();  // set after a failure to start
     bool cannot_start = false;                   // the last run got no process
     bool resyncing = false;
@@ -156,6 +141,7 @@ bool Scheduler::has_service_event(const std::string& hook, const Bytes& member) 
 }
 
 void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
+    self_ = self;
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {
         const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
@@ -178,6 +164,8 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
     for (const auto& hook : hooks_) {
         hook->queue.set_may_cancel(may_cancel);
         const Spec& spec = hook->queue.spec();
+        if (!needs_large_side(spec.only))
+            hook->unjudged.clear();
         if (!has_standbys(spec))
             hook->coordinator.reset();
         else if (hook->coordinator)
@@ -205,6 +193,7 @@ void Scheduler::update(Timestamp timestamp, HookState& hook) const {
 
 void Scheduler::update_all(Timestamp timestamp, const Conditions& conditions) {
     conditions_ = conditions;
+    guard_.observe(timestamp.monotonic, conditions);
     for (const auto& hook : hooks_)
         update(timestamp, *hook);
 }
@@ -271,7 +260,7 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
     HookState* const hook = find(delivery.hook);
     if (hook == nullptr)
         return;
-    quorum_check_.on_delivery(delivery.seq);
+    guard_.on_delivery(delivery.seq);
     if (is_interrupted_for_good(delivery, hook->queue.spec())) {
         const std::string why = "the agent exited while the hook was running";
         ++hook->stats.given_up;
@@ -289,6 +278,16 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
                                     dead_letter_text(delivery.seq, delivery.attempts),
                                 delivery.hook + ":dead"});
         return;
+    }
+    if (const Spec::Only only = hook->queue.spec().only;
+        needs_large_side(only) && is_failure(delivery.kind, delivery.subject, self_)) {
+        SplitGuard::Failure failure{delivery.subject, TimePoint(Duration(delivery.clock_ns))};
+        const Side side = guard_.judge(only, failure);
+        // It must not enter the queue, where `debounce` would let it replace a true event.
+        if (side == Side::Small)
+            return skip(*hook, {delivery.seq}, timestamp, out);
+        if (side == Side::Unknown)
+            hook->unjudged.emplace(delivery.seq, std::move(failure));
     }
     // The wall clock may have been stepped, so cap the wait at the longest possible retry delay.
     constexpr Duration max_delay = std::chrono::seconds(375);
@@ -374,6 +373,59 @@ std::optional<std::uint64_t> Scheduler::next_in_handler_order(HookState& handler
     return std::nullopt;
 }
 
+bool Scheduler::lacked_quorum(const history::Change& change) const {
+    return is_failure(change.kind, change.subject, self_) &&
+           guard_.side_of_failure(Spec::Only::Quorum, TimePoint(Duration(change.clock_ns))) ==
+               Side::Small;
+}
+
+// Skips the queued failures that have turned out to be from the small side.
+void Scheduler::judge_failures(Timestamp timestamp, HookState& hook, Actions& out) {
+    hook.unjudged_deadline = never;
+    const Spec::Only only = hook.queue.spec().only;
+    std::vector<std::uint64_t> refused;
+    for (auto each = hook.unjudged.begin(); each != hook.unjudged.end();) {
+        auto& [seq, failure] = *each;
+        const Side side = guard_.judge(only, failure);
+        if (side == Side::Unknown) {
+            hook.unjudged_deadline =
+                std::min({hook.unjudged_deadline, failure.refute_by,
+                          guard_.wait(only, failure.time, out.looks_up_leader)});
+        } else if (side == Side::Small && hook.queue.drop(seq)) {
+            refused.push_back(seq);
+        }
+        each = side == Side::Unknown ? std::next(each) : hook.unjudged.erase(each);
+    }
+    skip(hook, refused, timestamp, out);
+}
+
+// Applies `only` to a group that is due. `since` is when the hook began to wait for its side.
+Scheduler::Verdict Scheduler::judge_run(TimePoint now, HookState& hook, std::uint64_t id,
+                                        TimePoint since, Actions& out) {
+    const Spec::Only only = hook.queue.spec().only;
+    const DeliveryQueue::Group& group = hook.queue.group(id);
+    if (!needs_large_side(only)) {
+        if (may_run(only, conditions_))
+            return Verdict::Run;
+        const TimePoint deadline = group.added + max_wait_for_leader;
+        if (conditions_.leader_known || now >= deadline)
+            return Verdict::Skip;
+        hook.wait_deadline = deadline;
+        return Verdict::Wait;
+    }
+    if (std::any_of(group.seqs.begin(), group.seqs.end(),
+                    [&](std::uint64_t seq) { return hook.unjudged.contains(seq); })) {
+        hook.wait_deadline = hook.unjudged_deadline;
+        return Verdict::Wait;
+    }
+    const Side side = guard_.side_of_run(only, group.seqs.back(), since);
+    if (side != Side::Unknown)
+        return side == Side::Large ? Verdict::Run : Verdict::Skip;
+    hook.waits_since = since;
+    hook.wait_deadline = guard_.wait(only, since, out.looks_up_leader);
+    return Verdict::Wait;
+}
+
 void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
                           Actions& out) {
     hook.queue.promote_due(timestamp.monotonic);
@@ -383,6 +435,7 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
         out.resync.push_back(hook.stats.name);
     }
     hook.wait_deadline = never;
+    const TimePoint since = std::min(timestamp.monotonic, std::exchange(hook.waits_since, never));
     if (timestamp.monotonic < hook.backoff_until)
         return;
     hook.backoff_until = TimePoint::min();
@@ -411,19 +464,11 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
             passed_over.insert(after = *id);
             continue;
         }
-        const TimePoint deadline = group.added + max_wait_for_leader;
-        const bool wait_expired =
-            hook.needs_quorum() ? quorum_check_.has_failed(timestamp.monotonic, group.seqs.back())
-                                : timestamp.monotonic >= deadline;
         const Verdict verdict = group.is_replay || is_shared
                                     ? Verdict::Run
-                                    : evaluate(hook.queue.spec().only, conditions, wait_expired);
-        if (verdict == Verdict::Wait) {
-            if (hook.needs_quorum() && quorum_check_.advance(timestamp.monotonic))
-                out.looks_up_leader = true;
-            hook.wait_deadline = hook.needs_quorum() ? quorum_check_.next_deadline() : deadline;
+                                    : judge_run(timestamp.monotonic, hook, *id, since, out);
+        if (verdict == Verdict::Wait)
             break;
-        }
         if (verdict == Verdict::Skip) {
             skip(hook, group.seqs, timestamp, out);
             hook.queue.finish(*id);
@@ -455,8 +500,9 @@ Scheduler::Actions Scheduler::tick(Timestamp timestamp, const Conditions& condit
         skip(*hook, coalesced, timestamp, out);
     }
     update_all(timestamp, conditions);
-    quorum_check_.update(timestamp.monotonic, conditions.quorum);
+    guard_.update_lookups();
     for (const auto& hook : hooks_) {
+        judge_failures(timestamp, *hook, out);
         if (hook->coordinator)
             hook->coordinator->review();
         collect(timestamp, *hook, out);
@@ -695,7 +741,7 @@ TimePoint Scheduler::next_deadline(TimePoint now) const {
         if (hook->coordinator)
             next = std::min(next, hook->coordinator->next_deadline());
         if (hook->queue.waiting() > 0)
-            next = std::min(next, hook->wait_deadline);
+            next = std::min({next, hook->wait_deadline, hook->unjudged_deadline});
         if (now < hook->backoff_until && hook->queue.next())
             next = std::min(next, hook->backoff_until);
         if (hook->breaker.state(now) == CircuitBreaker::State::Open && hook->queue.waiting() > 0)
@@ -712,7 +758,7 @@ void Scheduler::stop_batching() {
 
 bool Scheduler::is_busy() const {
     return std::any_of(hooks_.begin(), hooks_.end(), [this](const auto& hook) {
-        const bool checks_quorum = hook->needs_quorum() && quorum_check_.is_running();
+        const bool checks_quorum = hook->needs_quorum() && guard_.is_looking_up();
         const bool is_free = (hook->wait_deadline == never || checks_quorum) &&
                              hook->backoff_until == TimePoint::min() &&
                              hook->breaker.state(TimePoint::min()) == CircuitBreaker::State::Closed;

@@ -25,8 +25,8 @@
 #include "agent/features/hooks/circuit_breaker.h"
 #include "agent/features/hooks/conditions.h"
 #include "agent/features/hooks/leader/messages.h"
-#include "agent/features/hooks/quorum_check.h"
 #include "agent/features/hooks/spec.h"
+#include "agent/features/hooks/split_guard.h"
 #include "swim/base/notice.h"
 #include "swim/base/random.h"
 #include "swim/base/time.h"
@@ -139,6 +139,12 @@ public:
     [[nodiscard]] Actions skip_deliveries(Timestamp timestamp, RunId run,
                                           const std::vector<std::uint64_t>& seqs);
 
+    // Notes the side on which the agent is. Call while the journal has changes that it has not
+    // written. The methods that take Conditions do this too.
+    void observe(TimePoint now, const Conditions& conditions) { guard_.observe(now, conditions); }
+    // Returns true if the change is a failure that this agent inferred without a quorum.
+    bool lacked_quorum(const history::Change& change) const;
+
     [[nodiscard]] Actions tick(Timestamp timestamp, const Conditions& conditions);
     [[nodiscard]] Actions on_run_finished(Timestamp timestamp, RunId run, const RunResult& result);
     // Asks the line whether it has the hooks on the leader. Call about every second, also when
@@ -182,6 +188,10 @@ private:
     void handle_failure(Timestamp timestamp, HookState& hook, std::uint64_t id,
                         const RunResult& result, Actions& out);
     std::optional<std::uint64_t> next_in_handler_order(HookState& handler) const;
+    void judge_failures(Timestamp timestamp, HookState& hook, Actions& out);
+    enum class Verdict : std::uint8_t { Run, Wait, Skip };
+    Verdict judge_run(TimePoint now, HookState& hook, std::uint64_t id, TimePoint since,
+                      Actions& out);
     void tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
                    Actions& out);
 
@@ -193,7 +203,8 @@ private:
     std::map<RunId, Running> running_;
     RunId last_run_ = 0;
     Conditions conditions_;  // the latest
-    QuorumCheck quorum_check_;
+    Bytes self_;
+    SplitGuard guard_;
     bool is_stopping_ = false;
     Random random_;
 };

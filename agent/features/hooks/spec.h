@@ -28,7 +28,7 @@ struct Spec {
     enum class Whose : std::uint8_t { Anybody, Self, Others } whose = Whose::Anybody;
     // Checked just before the hook runs. With Leader, a delivery waits up to max_wait_for_leader
     // while no leader is known. It is skipped after that, or if another member leads. For most
-    // events, the Coordinator decides instead.
+    // events, the Coordinator decides instead. For Quorum and Majority, see SplitGuard.
     enum class Only : std::uint8_t { Always, Leader, Quorum, Majority } only = Only::Always;
 
     Duration timeout = std::chrono::seconds(60);

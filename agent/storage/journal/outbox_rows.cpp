@@ -326,6 +326,7 @@ bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook)
     delivery.kind = change.kind;
     delivery.subject = change.subject;
     delivery.event_ns = change.wall_ns;
+    delivery.clock_ns = change.clock_ns;
     if (history::is_member_event(change.kind))
         delivery.details = change.endpoint.to_string() + ' ' + change.tags;
     if (!insert(*insert_, delivery))

@@ -1,6 +1,7 @@
 #include "cli/commands/watch/hook_environment.h"
 
 #include "agent/core/cluster/tags/tags.h"
+#include "agent/features/hooks/quorum.h"
 #include "agent/frontends/api/protocol/history.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/status.h"
@@ -35,6 +36,28 @@ history::MemberSnapshot snapshot_of(const api::MembersReply& reply) {
     return snapshot;
 }
 
+// Reads the member list only if the answer depends on it.
+Result<bool> reaches_quorum(Client& client, const api::LeaderReply& leader) {
+    hooks::Quorum quorum{.needed = leader.needed, .reachable = leader.reachable};
+    if (leader.leader)
+        quorum.leader_age_ms = leader.age_ms;
+    if (!quorum.is_claimed() || quorum.has_fresh_leader())
+        return quorum.is_reached();
+    const Result<api::MembersReply> members = client.members();
+    if (!members)
+        return members.error();
+    for (const api::MemberInfo& member : members->members) {
+        const MemberState state = snapshot_state(member);
+        const bool is_suspected =
+            member.held_until_ns ? *member.held_until_ns == 0
+                                 : state == MemberState::Suspect || state == MemberState::Failed;
+        for (const api::LeaderReply::Voter& voter : leader.voters)
+            if (is_suspected && voter.reachable && voter.name == member.name)
+                ++quorum.suspected;
+    }
+    return quorum.is_reached();
+}
+
 }  // namespace
 
 Result<hooks::Caller> fetch_caller(Client& client) {
@@ -50,8 +73,12 @@ Result<hooks::Caller> fetch_caller(Client& client) {
         caller.tags = tags->second;
     caller.term = leader->term;
     caller.leader = leader->leader.value_or("");
-    if (leader->mode == api::LeaderMode::Quorum)
-        caller.quorum = leader->needed > 0 && leader->reachable >= leader->needed;
+    if (leader->mode == api::LeaderMode::Quorum) {
+        const Result<bool> is_reached = reaches_quorum(client, *leader);
+        if (!is_reached)
+            return is_reached.error();
+        caller.quorum = *is_reached;
+    }
     caller.api = client.peer();
     return caller;
 }

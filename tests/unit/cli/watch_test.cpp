@@ -274,6 +274,24 @@ TEST_CASE("watch: runs the command with a hook's variables for each event, until
     CHECK_THAT(lines_of(folder / "record").back(), StartsWith("j1:deploy:45 user e45 1 "));
 }
 
+TEST_CASE("watch: MUSTER_QUORUM does not count a suspected voter without a leader") {
+    const bool is_suspect = GENERATE(false, true);
+    Agent agent;
+    Journal journal(agent);
+    journal.newest = 1;
+    election::LeaderStatus& view = agent.backend.leader_view;
+    view.mode = election::Mode::Quorum;
+    view.needed = view.reachable = 2;
+    view.voters = {{"n1", true}, {"n2", true}};
+    for (auto& member : agent.backend.table)
+        member.suspect = is_suspect && member.name == "n2";
+    agent.start();
+    const TempDir folder;
+    (void)muster_at(agent, Lines{"watch", "--from=1", "--retries=0"} +
+                               recording_command(folder / "record", "$MUSTER_QUORUM", "1"));
+    CHECK(lines_of(folder / "record") == Lines{is_suspect ? "no" : "yes"});
+}
+
 TEST_CASE("watch: retries a failed command with the same key") {
     Agent agent;
     Journal journal(agent);

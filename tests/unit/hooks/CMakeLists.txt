@@ -10,6 +10,7 @@ muster_test(hooks_tests
     quorum_check_test.cpp
     replay_test.cpp
     scheduler_test.cpp
+    split_guard_test.cpp
     survey_test.cpp
     LIBS muster_hooks muster_json)
 

@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <csignal>
@@ -78,6 +79,7 @@ struct HookWorld : World {
                                        hooks::Caller caller;
                                        caller.name = "self";
                                        caller.api = "/a.sock";
+                                       caller.quorum = true;
                                        return caller;
                                    },
                                .conditions = [this] { return conditions; },
@@ -285,6 +287,36 @@ TEST_CASE("Dispatcher: a hook does not start until its attempt can be stored") {
     world.pass(1s);
     world.until([&] { return world.status().done == 1; });
     CHECK(lines_of(out) == std::vector<std::string>{"1"});
+}
+
+TEST_CASE("Dispatcher: a failure keeps its side of a split while the disk is full") {
+    const bool was_large = GENERATE(false, true);
+    const TempDir directory;
+    const std::string out = directory.path + "/out";
+    const std::string command = "echo $MUSTER_HOOK $MUSTER_QUORUM >> " + out;
+    Spec fence = shell_hook("fence", "member-failed", command);
+    fence.only = Spec::Only::Quorum;
+    HookWorld world(directory.path, {shell_hook("log", "member-failed", command), fence});
+    const hooks::Conditions large{
+        .quorum = true, .has_fresh_leader = true, .voters_seem_alive = true};
+    world.publish(joined("n1"));
+    REQUIRE(world.dead().empty());  // also completes the initial reads
+    world.rest();
+    {
+        const store::FullDisk full;
+        world.conditions = was_large ? large : hooks::Conditions();
+        world.pass(1s);
+        world.publish(failed("n1"));
+        world.until([&] { return !world.journaling->last_error().empty(); });
+        world.pass(1ms);
+    }
+    world.conditions = large;
+    world.pass(1s);
+    world.until([&] { return world.status(0).done == 1 && world.status(1).waiting == 0; });
+    std::vector<std::string> calls = lines_of(out);
+    std::sort(calls.begin(), calls.end());
+    using Calls = std::vector<std::string>;
+    CHECK(calls == (was_large ? Calls{"fence yes", "log yes"} : Calls{"log no"}));
 }
 
 TEST_CASE("Dispatcher: the list at start has the members that are not yet reached again") {

@@ -36,7 +36,8 @@ public:
             specs_[spec.name] = spec;
     }
 
-    std::int64_t wall_ns() const { return now_.time_since_epoch().count() + wall_offset; }
+    std::int64_t clock_ns() const { return now_.time_since_epoch().count(); }
+    std::int64_t wall_ns() const { return clock_ns() + wall_offset; }
 
     history::Delivery delivery(const std::string& name, std::uint64_t seq, history::Kind kind,
                                const std::string& subject) const {

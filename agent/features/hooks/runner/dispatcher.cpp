@@ -269,6 +269,9 @@ void Dispatcher::tick(TimePoint now) {
         queue_repeats(*deps_.catalog());
         repeats_due_ = repeats_.empty() ? never : now + repeat_check_interval;
     }
+    // A failure is judged by the side on which it was inferred, however late it is written.
+    if (!specs_.empty() && (!journal_.is_idle() || !journal_.last_error().empty()))
+        scheduler_.observe(clock_.now(), conditions());
     // Return the queued runs to the scheduler, which checks `only` again once the journal works.
     if (!journal_.last_error().empty())
         for (const Scheduler::Start& start : std::exchange(starts_, {}))
@@ -429,10 +432,15 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     }
     call.attempt = start.attempt;
     call.journal_id = journal_.journal_id();
+    Caller caller = deps_.caller();
+    if (caller.quorum && start.spec->only != Spec::Only::Leader &&
+        std::any_of(call.changes.begin(), call.changes.end(),
+                    std::bind_front(&Scheduler::lacked_quorum, &scheduler_))) {
+        caller.quorum = false;
+    }
     const Duration timeout = start.spec->timeout;
     const Result<void> outcome = run(
-        *start.spec, make_command(*start.spec, make_invocation(call, *start.spec, deps_.caller())),
-        timeout,
+        *start.spec, make_command(*start.spec, make_invocation(call, *start.spec, caller)), timeout,
         [this, run = start.run, spec = start.spec](const process::ProcessPool::Completion& result) {
             on_run_finished(run, to_run_result(result, *spec));
         });

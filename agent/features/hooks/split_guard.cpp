@@ -1,0 +1,123 @@
+#include "agent/features/hooks/split_guard.h"
+
+#include <algorithm>
+
+#include "swim/base/startup.h"
+
+namespace muster::hooks {
+
+namespace {
+
+// The side must change this often while the journal cannot be written before a period is needed
+// that has been forgotten.
+constexpr std::size_t max_periods = 4096;
+
+// A failure needs better evidence than a run. The election may not have noticed the cut that has
+// caused it, and gossip may not have noticed every voter behind that cut.
+Side side_by_voters_for_failure(const Conditions& conditions) {
+    if (!conditions.voters_seem_alive)
+        return Side::Small;
+    return conditions.quorum && conditions.has_fresh_leader ? Side::Large : Side::Unknown;
+}
+
+}  // namespace
+
+Side side_of(Spec::Only only, const Conditions& conditions) {
+    if (only == Spec::Only::Quorum) {
+        if (conditions.quorum && !conditions.quorum_is_doubted)
+            return Side::Large;
+        return conditions.quorum || conditions.voters_seem_alive ? Side::Unknown : Side::Small;
+    }
+    if (!conditions.majority || conditions.knows_no_cluster)
+        return Side::Small;
+    return conditions.isolated ? Side::Unknown : Side::Large;
+}
+
+bool is_failure(history::Kind kind, BytesView subject, BytesView self) {
+    using history::Kind;
+    return kind == Kind::MemberFailed || kind == Kind::MemberSuspect || kind == Kind::MemberReap ||
+           kind == Kind::MembersMissing || kind == Kind::QuorumLost ||
+           (kind == Kind::ServiceDown && subject != self);
+}
+
+void SideHistory::record(TimePoint now, Side side, bool has_suspects) {
+    begin_ = std::min(begin_, now);
+    if (was_small_with_suspects_ && side != Side::Small)
+        periods_.back().end = now + refutation_time;
+    was_small_with_suspects_ = side == Side::Small && has_suspects;
+    if (side == Side::Unknown || (!periods_.empty() && now < periods_.back().end))
+        return;
+    if (!periods_.empty() && periods_.back().side == side)
+        periods_.pop_back();
+    periods_.push_back({now, side});
+    if (periods_.size() > max_periods)
+        periods_.pop_front();
+}
+
+Side SideHistory::at(TimePoint time) const {
+    if (time < begin_)
+        return Side::Large;
+    const auto period = std::partition_point(
+        periods_.begin(), periods_.end(), [time](const Period& each) { return each.end < time; });
+    return period == periods_.end() ? Side::Unknown : period->side;
+}
+
+void SplitGuard::observe(TimePoint now, const Conditions& conditions) {
+    now_ = now;
+    conditions_ = conditions;
+    if (conditions.awaits_address || (conditions.is_starting && !starting_until_))
+        starting_until_ = now + startup_period;
+    by_members_.record(now, side_of(Spec::Only::Majority, conditions), conditions.has_suspects);
+    by_voters_.record(now, side_by_voters_for_failure(conditions), conditions.has_suspects);
+}
+
+void SplitGuard::update_lookups() {
+    quorum_check_.update(now_, side_by_voters_for_failure(conditions_) == Side::Large);
+}
+
+Side SplitGuard::side_of_failure(Spec::Only only, TimePoint time) const {
+    const Side side = (only == Spec::Only::Quorum ? by_voters_ : by_members_).at(time);
+    if (side != Side::Unknown || now_ < time + max_wait)
+        return side;
+    // A majority of the voters may have no leader for good, if none of them can lead.
+    return side_of(only, conditions_) == Side::Large ? Side::Large : Side::Small;
+}
+
+// A doubt ends on the large side both when a crashed leader is replaced and when a short split ends
+// before the agent has recognised it. Only in the second case does the member return.
+Side SplitGuard::judge(Spec::Only only, Failure& failure) const {
+    const Side side = side_of_failure(only, failure.time);
+    const bool is_failed = conditions_.is_failed(failure.member);
+    if (side == Side::Unknown && conditions_.has_suspects && is_failed)
+        failure.may_be_refuted = true;
+    if (side != Side::Large || !failure.may_be_refuted)
+        return side;
+    if (!is_failed)
+        return Side::Small;
+    failure.refute_by = std::min(failure.refute_by, now_ + refutation_time);
+    return now_ < failure.refute_by ? Side::Unknown : Side::Large;
+}
+
+Side SplitGuard::side_of_run(Spec::Only only, std::uint64_t seq, TimePoint since) const {
+    const Side side = side_of(only, conditions_);
+    if (side == Side::Large)
+        return side;
+    if (now_ >= since + max_wait)
+        return Side::Small;
+    const bool awaits_lookup = only == Spec::Only::Quorum && conditions_.quorum_may_be_stale &&
+                               !quorum_check_.has_failed(now_, seq);
+    return is_starting() || awaits_lookup ? Side::Unknown : side;
+}
+
+TimePoint SplitGuard::wait(Spec::Only only, TimePoint since, bool& looks_up_leader) {
+    TimePoint deadline = now_ < since + max_wait ? since + max_wait : never;
+    if (is_starting())
+        deadline = std::min(deadline, *starting_until_);
+    if (only == Spec::Only::Quorum && conditions_.quorum_may_be_stale) {
+        looks_up_leader = quorum_check_.advance(now_) || looks_up_leader;
+        deadline = std::min(deadline, quorum_check_.next_deadline());
+    }
+    return deadline;
+}
+
+}  // namespace muster::hooks

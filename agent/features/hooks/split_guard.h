@@ -1,0 +1,100 @@
+// SplitGuard keeps hooks with `only = "majority"` or `"quorum"` from acting on the small side of a
+// split (docs/internals/hooks.md, "Hooks on the large side"). It judges a failure by the side on
+// which the agent inferred it, and every run by the side on which the agent is when it is due. It
+// is part of the Scheduler. Pure.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "agent/features/history/change.h"
+#include "agent/features/hooks/conditions.h"
+#include "agent/features/hooks/quorum_check.h"
+#include "agent/features/hooks/spec.h"
+#include "swim/base/time.h"
+
+namespace muster::hooks {
+
+enum class Side : std::uint8_t { Large, Small, Unknown };
+
+inline bool needs_large_side(Spec::Only only) {
+    return only == Spec::Only::Quorum || only == Spec::Only::Majority;
+}
+
+// A healthy member has refuted its suspicion or failure this long after a split has ended.
+inline constexpr Duration refutation_time = std::chrono::seconds(3);
+
+// Returns the side on which the agent seems to be. REQUIRES: needs_large_side(only)
+Side side_of(Spec::Only only, const Conditions& conditions);
+
+// Returns true if losing contact with other hosts can cause this event on the agent `self`.
+bool is_failure(history::Kind kind, BytesView subject, BytesView self);
+
+// Remembers on which side the agent has been. A sample also covers the time since the previous one,
+// so a period without samples takes the side on which it ends.
+class SideHistory {
+public:
+    // A suspicion from the small side can expire just after the link has returned. So that side
+    // lasts for another refutation_time if it had suspects.
+    void record(TimePoint now, Side side, bool has_suspects);
+    // Returns Unknown if no sample since `time` was clear, and Large if `time` precedes the
+    // history.
+    Side at(TimePoint time) const;
+
+private:
+    struct Period {
+        TimePoint end;
+        Side side;
+    };
+    TimePoint begin_ = never;
+    std::deque<Period> periods_;
+    bool was_small_with_suspects_ = false;  // at the latest sample
+};
+
+// The methods that take `only` require needs_large_side(only).
+class SplitGuard {
+public:
+    static constexpr Duration max_wait = std::chrono::seconds(60);
+
+    // Call soon after each event, even if the journal cannot store it yet, and before the methods
+    // below.
+    void observe(TimePoint now, const Conditions& conditions);
+
+    // A failure that the agent has inferred at `time`.
+    struct Failure {
+        Bytes member;
+        TimePoint time;
+        bool may_be_refuted = false;
+        TimePoint refute_by = never;
+    };
+
+    // Returns the side on which the agent inferred a failure at `time`.
+    Side side_of_failure(Spec::Only only, TimePoint time) const;
+    // Like side_of_failure(), for a queued failure. Call until it returns Large or Small.
+    Side judge(Spec::Only only, Failure& failure) const;
+    // Returns the side for the run of delivery `seq`, which has been waiting since `since`.
+    Side side_of_run(Spec::Only only, std::uint64_t seq, TimePoint since) const;
+    // Returns when to ask again after judge() or side_of_run() has returned Unknown.
+    // `since` is when that wait began. Sets `looks_up_leader` if the caller must start a lookup
+    // now.
+    [[nodiscard]] TimePoint wait(Spec::Only only, TimePoint since, bool& looks_up_leader);
+
+    // The lookups of a non-voter. Call update_lookups() once in each tick, after observe().
+    void on_delivery(std::uint64_t seq) { quorum_check_.on_delivery(seq); }
+    void update_lookups();
+    bool is_looking_up() const { return quorum_check_.is_running(); }
+
+private:
+    bool is_starting() const { return starting_until_ && now_ < *starting_until_; }
+
+    TimePoint now_{};
+    Conditions conditions_;
+    std::optional<TimePoint> starting_until_;
+    SideHistory by_members_;
+    SideHistory by_voters_;
+    QuorumCheck quorum_check_;
+};
+
+}  // namespace muster::hooks

@@ -1,0 +1,173 @@
+// Hooks with `only = "majority"` or `"quorum"`, on an agent whose side of a split changes.
+#include "agent/features/hooks/split_guard.h"
+
+#include <catch2/catch.hpp>
+
+#include "agent/features/hooks/quorum.h"
+#include "swim/base/startup.h"
+#include "tests/unit/hooks/scheduler_script.h"
+
+namespace muster::hooks {
+namespace {
+
+using namespace std::chrono_literals;
+
+class SplitHook {
+public:
+    using Texts = std::vector<std::string>;
+
+    SplitHook(Spec::Only only, Duration debounce) : script({spec_of(only, debounce)}) {}
+
+    // Moves the agent to `side`, a second later.
+    Texts move_to(Side side) {
+        script.pass(1s);
+        script.conditions = {.quorum = side != Side::Small,
+                             .quorum_is_doubted = side == Side::Unknown,
+                             .has_fresh_leader = side == Side::Large,
+                             .voters_seem_alive = side != Side::Small,
+                             .majority = side != Side::Small,
+                             .isolated = side == Side::Unknown,
+                             .is_failed = is_failed};
+        return script.tick();
+    }
+
+    // Adds an event of the present moment.
+    void add(std::uint64_t seq, history::Kind kind, const std::string& subject) {
+        history::Delivery delivery = script.delivery("h", seq, kind, subject);
+        delivery.clock_ns = script.clock_ns();
+        script.add(delivery);
+    }
+
+    SchedulerScript script;
+    std::function<bool(BytesView)> is_failed = Conditions().is_failed;
+
+private:
+    static Spec spec_of(Spec::Only only, Duration debounce) {
+        Spec spec = hook("h");
+        spec.only = only;
+        spec.debounce = debounce;
+        return spec;
+    }
+};
+
+TEST_CASE("SplitGuard: a delayed run has only the failures from the large side") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 30s);
+    CHECK(agent.move_to(Side::Large).empty());
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    CHECK(agent.move_to(Side::Small).empty());
+    agent.add(2, history::Kind::MemberFailed, "n1");  // it must not replace the true failure
+    agent.add(3, history::Kind::MemberFailed, "n2");
+    CHECK(agent.script.outcomes() == SplitHook::Texts{"h 2 done", "h 3 done"});
+    agent.script.pass(1min);
+    CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
+    CHECK(agent.script.status("h").skipped == 2);
+}
+
+TEST_CASE("SplitGuard: a failure that is inferred in doubt takes the side on which that ends") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 30s);
+    const bool is_large = GENERATE(false, true);
+    CHECK(agent.move_to(Side::Unknown).empty());
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    CHECK(agent.move_to(is_large ? Side::Large : Side::Small).empty());
+    agent.script.pass(1min);
+    CHECK(agent.move_to(Side::Large).size() == (is_large ? 1U : 0U));
+}
+
+TEST_CASE("SplitGuard: after a doubt with other suspects, a member has time to refute") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
+    const bool refutes = GENERATE(false, true);
+    bool is_failed = true;
+    agent.is_failed = [&](BytesView) { return is_failed; };
+    CHECK(agent.move_to(Side::Unknown).empty());
+    agent.script.conditions.has_suspects = true;
+    CHECK(agent.script.tick().empty());
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    CHECK(agent.move_to(Side::Large).empty());
+    CHECK(agent.script.wait_until_due() == refutation_time);
+    is_failed = !refutes;
+    CHECK(agent.script.tick().size() == (refutes ? 0U : 1U));
+}
+
+TEST_CASE("SideHistory: the small side lasts longer only if it had suspects") {
+    const bool had_suspects = GENERATE(false, true);
+    const TimePoint healed{1h};
+    SideHistory sides;
+    sides.record(healed - 5s, Side::Small, had_suspects);
+    sides.record(healed, Side::Large, /*has_suspects=*/true);
+    sides.record(healed + 1s, Side::Large, /*has_suspects=*/false);
+    sides.record(healed + 1min, Side::Large, /*has_suspects=*/false);
+    CHECK(sides.at(healed - 1min) == Side::Large);
+    CHECK(sides.at(healed - 5s) == Side::Small);
+    CHECK(sides.at(healed + 1s) == (had_suspects ? Side::Small : Side::Large));
+    CHECK(sides.at(healed + refutation_time + 1ms) == Side::Large);
+    CHECK(sides.at(healed + 2min) == Side::Unknown);
+}
+
+TEST_CASE("SplitGuard: an event that is no failure is judged only when it is due") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 30s);
+    CHECK(agent.move_to(Side::Small).empty());
+    agent.add(1, history::Kind::MemberJoin, "n1");
+    agent.script.pass(1min);
+    CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
+    CHECK(is_failure(history::Kind::ServiceDown, "n1", "self"));
+    CHECK_FALSE(is_failure(history::Kind::ServiceDown, "self", "self"));
+}
+
+TEST_CASE("SplitGuard: a run that was delayed for long still waits for a doubt to end") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 5min);
+    CHECK(agent.move_to(Side::Large).empty());
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    agent.script.pass(5min);
+    CHECK(agent.move_to(Side::Unknown).empty());
+    SECTION("the agent is on the large side") {
+        CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
+    }
+    SECTION("the doubt stays") {
+        CHECK(agent.script.wait_until_due() == SplitGuard::max_wait);
+        CHECK(agent.script.tick().empty());
+        CHECK(agent.script.outcomes() == SplitHook::Texts{"h 1 done"});
+    }
+}
+
+TEST_CASE("SplitGuard: a quorum that elects no leader runs a failure after the wait") {
+    SplitHook agent(Spec::Only::Quorum, 0s);
+    agent.script.conditions = {.quorum = true, .voters_seem_alive = true};
+    CHECK(agent.script.tick().empty());
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    CHECK(agent.script.tick().empty());
+    CHECK(agent.script.wait_until_due() == SplitGuard::max_wait);
+    CHECK(agent.script.tick() == SplitHook::Texts{"h: 1"});
+}
+
+TEST_CASE("SplitGuard: a starting agent waits for its peers, for a bounded time") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
+    const bool is_new = GENERATE(false, true);
+    agent.script.conditions = {.majority = is_new, .knows_no_cluster = is_new, .is_starting = true};
+    agent.add(1, history::Kind::Start, "self");
+    CHECK(agent.script.tick().empty());
+    CHECK(agent.script.outcomes().empty());
+    SECTION("the peers respond") {
+        CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
+    }
+    SECTION("it stays alone") {
+        CHECK(agent.script.wait_until_due() == startup_period);
+        CHECK(agent.script.tick().empty());
+        CHECK(agent.script.outcomes() == SplitHook::Texts{"h 1 done"});
+    }
+}
+
+TEST_CASE("Quorum: a voter that is listed as suspect counts only under a fresh leader") {
+    Quorum quorum{.needed = 2, .reachable = 3, .suspected = 1};
+    CHECK(quorum.is_reached());
+    quorum.suspected = 2;
+    CHECK_FALSE(quorum.is_reached());
+    quorum.leader_age_ms = Quorum::max_leader_age_ms + 1;
+    CHECK_FALSE(quorum.is_reached());
+    quorum.leader_age_ms = Quorum::max_leader_age_ms;
+    CHECK(quorum.is_reached());
+    quorum.reachable = 1;
+    CHECK_FALSE(quorum.is_reached());
+}
+
+}  // namespace
+}  // namespace muster::hooks
