@@ -111,6 +111,21 @@ void HookAgents::start(HostId host) {
         history::UnreachedMembers(agent.db->view_at({.seq = agent.db->extent()->newest})->members);
     load(host, /*is_reload=*/false);
     later(host, startup_period, [this, host] { run(host).must_compare = true; });
+    const auto selects_start = [](const hooks::Spec& spec) {
+        return spec.on.contains(history::Kind::Start, {});
+    };
+    if (std::any_of(specs_.begin(), specs_.end(), selects_start)) {
+        history::Change change;
+        change.subject = sim_.name(host);
+        record(host, change);
+    }
+}
+
+void HookAgents::record(HostId host, history::Change change) {
+    change.wall_ns = timestamp(host).wall_ns;
+    change.clock_ns = sim_.local_time(host).time_since_epoch().count();
+    run(host).unreached.observe(change);
+    run(host).batch.changes.push_back(std::move(change));
 }
 
 void HookAgents::load(HostId host, bool is_reload) {
@@ -136,18 +151,21 @@ void HookAgents::on_effects(HostId host, const Effects& effects) {
     if (!agent->run || agent->run->id != sim_.run_id(host))
         start(host);
     Run& own = *agent->run;
-    const auto record = [&](const auto& events) {
-        for (const auto& event : events) {
-            history::Change& change = own.batch.changes.emplace_back(history::change_of(event));
-            change.wall_ns = timestamp(host).wall_ns;
-            change.clock_ns = sim_.local_time(host).time_since_epoch().count();
-            own.unreached.observe(change);
-        }
+    const auto record_all = [&](const auto& events) {
+        for (const auto& event : events)
+            record(host, history::change_of(event));
     };
-    record(effects.events);
-    record(effects.user_events);
-    record(effects.ring_changes);
-    if ((!own.batch.changes.empty() && !agent->is_disk_full) || !effects.leadership.empty()) {
+    record_all(effects.events);
+    record_all(effects.user_events);
+    record_all(effects.ring_changes);
+    if (agent->is_disk_full)
+        own.scheduler.observe(sim_.local_time(host), conditions(host));
+    // A hook that waits for its side relies on the event loop, which ticks after every input.
+    const auto needs_side = [](const hooks::Spec& spec) {
+        return spec.only == hooks::Spec::Only::Majority || spec.only == hooks::Spec::Only::Quorum;
+    };
+    if ((!own.batch.changes.empty() && !agent->is_disk_full) || !effects.leadership.empty() ||
+        (std::any_of(specs_.begin(), specs_.end(), needs_side) && own.scheduler.has_work())) {
         write(host);
         later(host, 2ms, [] {});
     }
@@ -237,7 +255,7 @@ void HookAgents::execute(HostId host, const hooks::Scheduler::Start& start) {
     if (start.merge)
         changes = net_changes(changes, run(host).filters.at(start.spec->name));
     const Duration lengths[] = {50ms, 50ms, 300ms, 300ms, 1s, 4s};
-    const Duration length = lengths[random_.below(std::size(lengths))];
+    const Duration length = run_length_.value_or(lengths[random_.below(std::size(lengths))]);
     const bool ok = process_(host, start.spec->name, changes, length);
     later(host, length, [this, host, ok, id = start.run] {
         apply(host, run(host).scheduler.on_run_finished(timestamp(host), id, {.ok = ok}));

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "agent/features/hooks/scheduler.h"
@@ -27,6 +28,7 @@ public:
     std::size_t replay_dead_letters(HostId host);  // returns their number
     void wipe(HostId host);                        // REQUIRES: it is stopped
     void set_disk_full(HostId host, bool is_full);
+    void set_run_length(Duration length) { run_length_ = length; }  // instead of a random one
     bool is_idle(HostId host) const;
 
 private:
@@ -35,6 +37,7 @@ private:
 
     void on_effects(HostId host, const Effects& effects);
     void start(HostId host);
+    void record(HostId host, history::Change change);
     void load(HostId host, bool is_reload);
     void later(HostId host, Duration delay, const std::function<void()>& action);
     void step(HostId host);
@@ -51,6 +54,7 @@ private:
     std::vector<hooks::Spec> specs_;
     std::map<HostId, std::unique_ptr<Agent>> agents_;
     std::uint64_t last_request_ = 0;
+    std::optional<Duration> run_length_;
 };
 
 }  // namespace muster::sim
