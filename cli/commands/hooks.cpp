@@ -329,24 +329,22 @@ void add_hook_commands(CommandTable& table) {
          R"("seq":17, "event":"member-failed", "subject":"n3", "time":"...", "attempts":6, )"
          R"("status":3, "why":"...", "output":"no route", "at":"..."})"});
     table.add<HooksShow, HooksShow::Status>(
-        {"hooks status", topic, "Show each hook's queue, counters and last failure",
-         "hooks status\nhooks status page",
-         "Also shows whether repeated failures have paused a hook. The JSON is that of "
-         "`muster hooks list`."});
+        {"hooks status", topic, "Show each hook's queue, counters and last failure", "hooks status",
+         "Also shows whether repeated failures have paused a hook. A restart resets the counters "
+         "and the last failure. The JSON is that of `muster hooks list`."});
     table.add<HooksChangeLetters, HooksChangeLetters::Replay>(
-        {"hooks replay", topic, "Run a hook again for its dead letters",
-         "hooks replay page 17 18\nhooks replay page --all",
+        {"hooks replay", topic, "Run a hook again for its dead letters", "hooks replay page 17 18",
          "Exits with code 4 if one of the numbers is not a dead letter. Replayed events ignore "
          "`only`, get a full set of retries, and run one by one ahead of queued events about the "
          "same member. With `debounce`, a later event about that member replaces them.\n\n"
-         "A letter is overtaken if a later event has replaced it. After such a letter, the hook "
-         "gets the latest event about its subject again, if it selects that event. A later user "
-         "event does not run again, so replaying an old deploy leaves the old version in place.\n\n"
+         "A letter is overtaken if another event about its subject arrived after it. After such a "
+         "letter, the hook gets the latest event about its subject again, if it selects that "
+         "event. A later user event does not run again, so replaying an old deploy leaves the old "
+         "version in place.\n\n"
          R"(JSON: {"hook":"page", "replayed":1, "not_dead":[]})"});
     table.add<HooksChangeLetters, HooksChangeLetters::Drop>(
-        {"hooks remove", topic, "Discard dead letters or queued events",
-         "hooks remove page 17\nhooks remove page --all",
-         "A dropped event that is running is not retried.\n\n"
+        {"hooks remove", topic, "Discard dead letters or queued events", "hooks remove page 17",
+         "A dropped event that is running is not retried. `dropped` counts only dead letters.\n\n"
          R"(JSON: {"hook":"page", "dropped":1, "not_dead":[]})"});
     table.add_alias("drop");
     table.add<HooksTest>(
@@ -354,10 +352,10 @@ void add_hook_commands(CommandTable& table) {
          "The hook really runs, for one of the events in its `on` setting. A member event names "
          "this host, with its real address and tags, so a hook that removes or fences a failed "
          "member acts on this host. To prevent that, let the hook check for MUSTER_CAUSE=test.\n\n"
-         "Prints the hook's output. Exits with code 4 if the hook fails. A test ignores the hook's "
-         "filters, but warns if they match no member that the agent lists. It times out after at "
-         "most a minute. If a command works in your shell but fails "
-         "here, the likely cause is the sandbox of musterd.service.\n\n"
+         "Prints the end of the hook's output. Exits with code 4 if the hook fails. A test ignores "
+         "the hook's filters, but warns if they match no member that the agent lists. It times out "
+         "after at most a minute. If a command works in your shell but fails here, the likely "
+         "cause is the sandbox of musterd.service.\n\n"
          R"(JSON: {"hook":"page", "ok":false, "status":3, "why":"...", "output":"..."})"});
 }
 
