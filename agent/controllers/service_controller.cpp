@@ -59,7 +59,8 @@ api::CheckInfo ServiceController::check_info(const services::LocalInstances::Ent
                         .passing = entry.passing(),
                         .checked_ns = deciding.checked_ns,
                         .output = deciding.output,
-                        .drained = monitor_.instances().is_drained(entry.spec.name)};
+                        .drained = monitor_.instances().is_drained(entry.spec.name),
+                        .declared_tags = entry.spec.description.tags};
     for (const services::Check& check : entry.checks)
         info.all.push_back(check_state(check));
     const TimePoint now = loop_.now();

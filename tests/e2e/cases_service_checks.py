@@ -150,6 +150,9 @@ def service_run_attaches_again_after_its_tag_was_edited_away(run):
     wait_for_states(agent, {f"db@{agent.name}": "healthy"})
     edited = agent.cli("service", "tags", "db", "--add=primary", "--remove=replica")
     check_equal(edited.stdout, "primary\n", "the tags")
+    for tag, code in (("replica", 0), ("primary", 1)):
+        started = agent.cli("service", "run", "db", f"--instance-tag={tag}", "--linger=50ms", "--", "true")
+        check_equal(started.returncode, code, f"the exit code of a new command with the tag {tag}")
     attached = local_checks(agent)["db"]["Checked"]
     agent.terminate(signal.SIGUSR1)
     agent.start()

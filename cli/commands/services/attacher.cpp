@@ -48,6 +48,8 @@ Result<void> declaration_conflict(const api::ServiceAttachRequest& request,
                  declared->port,
                  std::max(declared->weight, declared->listed_weight),
                  {declared->instance_tags, declared->meta}};
+        if (!declared->check->declared_tags.empty())  // the listed ones may have been edited
+            terms->description.tags = declared->check->declared_tags;
         for (const api::CheckState& check : declared->check->all)
             if (check.kind == to_string(services::CheckKind::Attached))
                 terms->check = check.kind;
@@ -60,10 +62,7 @@ Result<Endpoint> announced_endpoint(Client& client, const api::ServiceAttachRequ
     const auto declared = find_declared(client, request);
     if (!declared)
         return declared.error();
-    // The listed tags may have been edited. `service-attach` compares with the declared ones.
-    api::ServiceAttachRequest untagged = request;
-    untagged.instance_tags.clear();
-    if (auto result = declaration_conflict(untagged, *declared); !result)
+    if (auto result = declaration_conflict(request, *declared); !result)
         return result.error();
     if (*declared && !(*declared)->has_endpoint())
         return Error{"the agent has not resolved the address " + (*declared)->host + " yet"};

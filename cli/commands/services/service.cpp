@@ -222,8 +222,7 @@ void add_local_service_commands(CommandTable& table) {
          "An undeclared instance needs --port, may have a --weight from 0 to 100, and is listed "
          "only while it is attached. A declared instance needs an `attached` check. If it has "
          "none, or if the options contradict the declaration, muster exits with code 1 without "
-         "starting the command. It also does so if `service tags` has removed an --instance-tag, "
-         "so omit that option for a declared instance. If the agent is down or refuses the "
+         "starting the command. If the agent is down or refuses the "
          "instance, muster prints the reason and retries."});
     table.add<ReportService, true>(
         {"service pass", topic, "Report that an instance works", "service pass worker",

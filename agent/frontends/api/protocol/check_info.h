@@ -40,13 +40,19 @@ struct CheckInfo {
     std::optional<Duration> up_in = {};
     bool drained = false;              // by `service-drain`, not with the whole host
     std::vector<CheckState> all = {};  // older agents send none
+    // The instance's tags before any `service-tags`. Older agents send none.
+    std::vector<Bytes> declared_tags = {};
 
     Fields fields() {
-        return {
-            {"Kind", "kind", kind},          {"Declared", "declared", declared},
-            {"Passing", "passing", passing}, {"Checked", "checked", checked_ns, Field::Timestamp},
-            {"Output", "output", output},    {"UpIn", "up_in_ms", up_in, Field::WholeMillis},
-            {"Drained", "drained", drained}, {"All", "all", all}};
+        return {{"Kind", "kind", kind},
+                {"Declared", "declared", declared},
+                {"Passing", "passing", passing},
+                {"Checked", "checked", checked_ns, Field::Timestamp},
+                {"Output", "output", output},
+                {"UpIn", "up_in_ms", up_in, Field::WholeMillis},
+                {"Drained", "drained", drained},
+                {"All", "all", all},
+                {"DeclaredTags", declared_tags, Field::OmitIfEmpty}};
     }
     // Returns why the instance is down, or an empty string if the reason lies with its host.
     std::string problem() const {
