@@ -260,9 +260,9 @@ const std::vector<Option>& hook_options() {
          "only",
          {Text},
          "Where the hook runs. With `always`, it runs on every agent that has it. With `leader`, "
-         "it normally runs only on the leader; see hooks.md. With `quorum`, an agent skips the "
-         "event unless it reaches a majority of the voters, so the hook needs voters. With "
-         "`majority`, an agent skips it if it seems to be in a minority; see hooks.md. `leader` is "
+         "it normally runs only on the leader; see hooks.md. With `quorum` or `majority`, it "
+         "runs only on the large side of a split, and never for a failure that the agent saw from "
+         "the small side. `quorum` counts the voters, and `majority` the members. `leader` is "
          "rejected with the election mode `off`, or with a `batch` or `debounce` of a minute or "
          "more. `quorum` is rejected with the modes `view` and `off`. Default: `always`."},
         {"hook",
