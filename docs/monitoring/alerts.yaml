@@ -36,7 +36,7 @@ groups:
         annotations:
           summary: '{{ or $labels.member "An invited host" }} of {{ $labels.job }} is absent'
           description: "An invited host has been absent for longer than a reboot takes."
-          action: "`muster doctor --all` shows how it went. Start its agent, run `muster evict NAME`, or silence the alert by its label `member`."
+          action: "`muster doctor --all` shows how it went. Follow the remedy that it prints, or silence the alert by its label `member`."
 
       - alert: MusterMembersMissing
         # Members that are listed as left do not count as missing. The peak is forgotten after an hour,
