@@ -71,8 +71,12 @@ void SplitGuard::observe(TimePoint now, const Conditions& conditions) {
     by_voters_.record(now, side_by_voters_for_failure(conditions), conditions.has_suspects);
 }
 
+bool SplitGuard::is_quorum_proven() const {
+    return side_by_voters_for_failure(conditions_) == Side::Large;
+}
+
 void SplitGuard::update_lookups() {
-    quorum_check_.update(now_, side_by_voters_for_failure(conditions_) == Side::Large);
+    quorum_check_.update(now_, is_quorum_proven());
 }
 
 Side SplitGuard::side_of_failure(Spec::Only only, TimePoint time) const {
@@ -113,7 +117,7 @@ TimePoint SplitGuard::wait(Spec::Only only, TimePoint since, bool& looks_up_lead
     TimePoint deadline = now_ < since + max_wait ? since + max_wait : never;
     if (is_starting())
         deadline = std::min(deadline, *starting_until_);
-    if (only == Spec::Only::Quorum && conditions_.quorum_may_be_stale) {
+    if (only == Spec::Only::Quorum && conditions_.quorum_may_be_stale && !is_quorum_proven()) {
         looks_up_leader = quorum_check_.advance(now_) || looks_up_leader;
         deadline = std::min(deadline, quorum_check_.next_deadline());
     }

@@ -88,6 +88,7 @@ public:
 
 private:
     bool is_starting() const { return starting_until_ && now_ < *starting_until_; }
+    bool is_quorum_proven() const;  // so that a lookup would add nothing
 
     TimePoint now_{};
     Conditions conditions_;

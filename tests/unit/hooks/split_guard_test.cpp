@@ -88,6 +88,24 @@ TEST_CASE("SplitGuard: after a doubt with other suspects, a member has time to r
     CHECK(agent.script.tick().size() == (refutes ? 0U : 1U));
 }
 
+TEST_CASE("SplitGuard: a non-voter looks up the leader only until it has a fresh one") {
+    const bool is_fresh = GENERATE(false, true);
+    const TimePoint now{1h};
+    SplitGuard guard;
+    guard.observe(now, {.quorum = true,
+                        .quorum_may_be_stale = true,
+                        .has_fresh_leader = is_fresh,
+                        .voters_seem_alive = true});
+    int lookups = 0;
+    for (int tick = 0; tick < 3; ++tick) {
+        bool looks_up = false;
+        guard.update_lookups();
+        CHECK(guard.wait(Spec::Only::Quorum, now, looks_up) > now);
+        lookups += looks_up ? 1 : 0;
+    }
+    CHECK(lookups == (is_fresh ? 0 : 1));
+}
+
 TEST_CASE("SideHistory: the small side lasts longer only if it had suspects") {
     const bool had_suspects = GENERATE(false, true);
     const TimePoint healed{1h};
