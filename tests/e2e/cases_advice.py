@@ -3,6 +3,7 @@ from cases_departed_voters import leader_first
 from cases_hosts import new_agents
 from harness.cases import case
 from harness.enrolment import form_enrolled, succeeds
+from harness.machine import Disk
 from harness.waiting import check, check_equal, wait_until
 from harness.world import World
 
@@ -100,3 +101,22 @@ def the_warning_about_an_open_http_address_names_member_data_and_event_payloads(
         agent.wait_for_log("serving HTTP")
         agent.terminate()
         check_equal("member data and event payloads" in agent.log(), is_open, f"the warning in {agent.log()}")
+
+
+@case(budget=60, needs=("muster", "root"))
+def invite_fails_while_no_host_can_store_the_list(run):
+    agent = run.cluster().add("muster")
+    disk = run.closing(Disk(agent, "2m"))
+    invite = ("invite", "newcomer", f"--admin-key={form_enrolled([agent]).key}")
+    disk.fill()
+    refused = succeeds(agent, *invite, code=1)
+    check(not refused.stdout and "no host has stored" in refused.stderr, f"the refusal: {refused}")
+    disk.free()
+    wait_until(lambda: agent.cli(*invite).returncode == 0, 40, "an invitation once there is room")
+
+
+@case(needs="muster")
+def the_refusal_of_a_large_query_names_its_setting(run):
+    agent = run.cluster().add("muster").start()
+    refused = succeeds(agent, "query", "size", "x" * 1100, code=1)
+    check("1024 bytes (see cluster.query_size_limit)" in refused.stderr, f"the refusal: {refused}")

@@ -122,6 +122,9 @@ private:
             return host.answered &&
                    (host.state == HostState::Behind || host.state == HostState::Saving);
         };
+        const auto may_have_stored = [](const api::HostInfo& host) {
+            return host.state == HostState::Current || host.state == HostState::Changing;
+        };
         const Clock::time_point give_up = Clock::now() + std::chrono::minutes(1);
         Clock::time_point confirm_by;
         while (Clock::now() < give_up) {
@@ -143,6 +146,10 @@ private:
                 return {};
             } else if (Clock::now() < confirm_by) {
                 result = admin.poll();
+            } else if (std::none_of(all.begin(), all.end(), may_have_stored)) {
+                return Error{
+                    "no host has stored the invitation: check the disk with `muster info`, and try "
+                    "again"};
             } else {
                 context.warn(
                     "warning: some hosts have not stored the list yet (see `muster hosts`)");
