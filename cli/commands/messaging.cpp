@@ -31,6 +31,13 @@ Result<void> read_payload(const Context& context, Bytes& payload) {
     return {};
 }
 
+// Names the setting behind the agent's error for a large query, whose own text is Serf's.
+Error with_size_limit_key(Error error) {
+    if (error.text.starts_with("query exceeds limit") && error.text.ends_with(" bytes"))
+        error.text += " (see cluster.query_size_limit)";
+    return error;
+}
+
 // Sends a query and passes each record to `on_record`, until that returns false or the query ends.
 Result<void> stream_query(Client& client, const api::QueryRequest& request,
                           const std::function<bool(const api::QueryResponse&)>& on_record) {
@@ -227,7 +234,7 @@ struct SendQuery final : Command {
                 return status == ExitStatus::Done;
             });
         if (!result || status != ExitStatus::Done)
-            return !result ? context.fail(result.error()) : status;
+            return !result ? context.fail(with_size_limit_key(result.error())) : status;
         const bool has_match = counts.acks + counts.responses > 0 ||
                                (last.unanswered ? !last.unanswered->empty() : no_ack);
         if (!has_match && knows_all &&
