@@ -120,7 +120,7 @@ private:
         } else if (ends_majority_for_good()) {
             all.push_back("without " + format::printable(change_.evicted) +
                           ", too few voters will remain for a leader, even if all others return "
-                          "(start it and remove it from the voters first; if it is lost, see "
+                          "(start it and change the voters first; if it is lost, see "
                           "`muster voters recover --help`)");
         }
         return all;
