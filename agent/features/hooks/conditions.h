@@ -37,8 +37,8 @@ struct Conditions {
     // No member has responded recently, so `majority` may be stale. It will soon be clear.
     bool isolated = false;
     bool has_suspects = false;
-    // Returns true if the agent lists this member as failed, and it does not respond.
-    std::function<bool(BytesView)> is_failed = [](BytesView) { return false; };
+    // Returns true if this member is live, or is only held out.
+    std::function<bool(BytesView)> is_live = [](BytesView) { return true; };
     bool has_view = true;         // false while there are history::UnreachedMembers
     bool is_starting = false;     // it has run for less than startup_period
     bool awaits_address = false;  // its host has no address yet

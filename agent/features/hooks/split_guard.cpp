@@ -91,12 +91,12 @@ Side SplitGuard::side_of_failure(Spec::Only only, TimePoint time) const {
 // before the agent has recognised it. Only in the second case does the member return.
 Side SplitGuard::judge(Spec::Only only, Failure& failure) const {
     const Side side = side_of_failure(only, failure.time);
-    const bool is_failed = conditions_.is_failed(failure.member);
-    if (side == Side::Unknown && conditions_.has_suspects && is_failed)
+    const bool is_live = conditions_.is_live(failure.member);
+    if (side == Side::Unknown && conditions_.has_suspects && !is_live)
         failure.may_be_refuted = true;
     if (side != Side::Large || !failure.may_be_refuted)
         return side;
-    if (!is_failed)
+    if (is_live)
         return Side::Small;
     failure.refute_by = std::min(failure.refute_by, now_ + refutation_time);
     return now_ < failure.refute_by ? Side::Unknown : Side::Large;
@@ -110,7 +110,9 @@ Side SplitGuard::side_of_run(Spec::Only only, std::uint64_t seq, TimePoint since
         return Side::Small;
     const bool awaits_lookup = only == Spec::Only::Quorum && conditions_.quorum_may_be_stale &&
                                !quorum_check_.has_failed(now_, seq);
-    return is_starting() || awaits_lookup ? Side::Unknown : side;
+    // The agent's own leave must not stay queued until its next start.
+    const bool awaits_peers = is_starting() && !conditions_.is_leaving;
+    return awaits_peers || awaits_lookup ? Side::Unknown : side;
 }
 
 TimePoint SplitGuard::wait(Spec::Only only, TimePoint since, bool& looks_up_leader) {

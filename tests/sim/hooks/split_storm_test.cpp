@@ -159,6 +159,8 @@ private:
         for (const HostId host : dead)
             sim_.kill(host);
         expect_failures(rest, dead, /*is_required=*/true);
+        if (coin())
+            force_leave_once_failed(rest, dead.front());
         sim_.run_for(detection);
         if (delay_ == Delay::LongDebounce && dead.size() == 1 && rest.size() > 1)
             cut_off_survivor(rest);
@@ -168,6 +170,16 @@ private:
         for (const Only only : settings)
             for (const HostId host : is_large(only, hosts()) ? dead : Hosts())
                 calls_[{only, host, "start"}] = {.min = 1, .max = 1};
+    }
+
+    // Another hook may remove a failed member at once.
+    void force_leave_once_failed(const Hosts& survivors, HostId dead) {
+        const auto has_seen = [&](HostId host) { return sim_.sees(host, dead, Status::Failed); };
+        REQUIRE(sim_.run_until(
+            [&] { return std::all_of(survivors.begin(), survivors.end(), has_seen); }, detection));
+        sim_.run_for(1s);
+        story_ += " and force-leave";
+        (void)sim_.force_leave(survivors.front(), sim_.name(dead), /*prune=*/false);
     }
 
     void cut_off_survivor(const Hosts& survivors) {

@@ -27,7 +27,7 @@ public:
                              .voters_seem_alive = side != Side::Small,
                              .majority = side != Side::Small,
                              .isolated = side == Side::Unknown,
-                             .is_failed = is_failed};
+                             .is_live = is_live};
         return script.tick();
     }
 
@@ -39,7 +39,7 @@ public:
     }
 
     SchedulerScript script;
-    std::function<bool(BytesView)> is_failed = Conditions().is_failed;
+    std::function<bool(BytesView)> is_live = Conditions().is_live;
 
 private:
     static Spec spec_of(Spec::Only only, Duration debounce) {
@@ -76,15 +76,15 @@ TEST_CASE("SplitGuard: a failure that is inferred in doubt takes the side on whi
 TEST_CASE("SplitGuard: after a doubt with other suspects, a member has time to refute") {
     SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
     const bool refutes = GENERATE(false, true);
-    bool is_failed = true;
-    agent.is_failed = [&](BytesView) { return is_failed; };
+    bool is_live = false;
+    agent.is_live = [&](BytesView) { return is_live; };
     CHECK(agent.move_to(Side::Unknown).empty());
     agent.script.conditions.has_suspects = true;
     CHECK(agent.script.tick().empty());
     agent.add(1, history::Kind::MemberFailed, "n1");
     CHECK(agent.move_to(Side::Large).empty());
     CHECK(agent.script.wait_until_due() == refutation_time);
-    is_failed = !refutes;
+    is_live = refutes;
     CHECK(agent.script.tick().size() == (refutes ? 0U : 1U));
 }
 
@@ -166,6 +166,11 @@ TEST_CASE("SplitGuard: a starting agent waits for its peers, for a bounded time"
     CHECK(agent.script.outcomes().empty());
     SECTION("the peers respond") {
         CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
+    }
+    SECTION("it leaves") {
+        agent.script.conditions.is_leaving = true;
+        CHECK(agent.script.tick().empty());
+        CHECK(agent.script.outcomes() == SplitHook::Texts{"h 1 done"});
     }
     SECTION("it stays alone") {
         CHECK(agent.script.wait_until_due() == startup_period);
