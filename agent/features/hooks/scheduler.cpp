@@ -281,7 +281,8 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
     }
     if (const Spec::Only only = hook->queue.spec().only;
         needs_large_side(only) && is_failure(delivery.kind, delivery.subject, self_)) {
-        SplitGuard::Failure failure{delivery.subject, TimePoint(Duration(delivery.clock_ns))};
+        SplitGuard::Failure failure{delivery.subject, TimePoint(Duration(delivery.clock_ns)),
+                                    delivery.kind == history::Kind::MemberFailed};
         const Side side = guard_.judge(only, failure);
         // It must not enter the queue, where `debounce` would let it replace a true event.
         if (side == Side::Small)
@@ -371,6 +372,12 @@ std::optional<std::uint64_t> Scheduler::next_in_handler_order(HookState& handler
         after = *id;
     }
     return std::nullopt;
+}
+
+bool Scheduler::watches_side() const {
+    return guard_.has_suspects() && std::any_of(hooks_.begin(), hooks_.end(), [](const auto& hook) {
+               return needs_large_side(hook->queue.spec().only);
+           });
 }
 
 bool Scheduler::lacked_quorum(const history::Change& change) const {

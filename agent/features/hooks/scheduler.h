@@ -139,9 +139,11 @@ public:
     [[nodiscard]] Actions skip_deliveries(Timestamp timestamp, RunId run,
                                           const std::vector<std::uint64_t>& seqs);
 
-    // Notes the side on which the agent is. Call while the journal has changes that it has not
-    // written. The methods that take Conditions do this too.
+    // Notes the side on which the agent is. Call after each input while watches_side(), or while
+    // the journal has changes that it has not written. The methods that take Conditions do this
+    // too.
     void observe(TimePoint now, const Conditions& conditions) { guard_.observe(now, conditions); }
+    bool watches_side() const;
     // Returns true if the change is a failure that this agent inferred without a quorum.
     bool lacked_quorum(const history::Change& change) const;
 

@@ -63,6 +63,8 @@ Side SideHistory::at(TimePoint time) const {
 }
 
 void SplitGuard::observe(TimePoint now, const Conditions& conditions) {
+    if (conditions.isolated || (conditions_.isolated && conditions_.has_suspects))
+        checked_at_ = now;
     now_ = now;
     conditions_ = conditions;
     if (conditions.awaits_address || (conditions.is_starting && !starting_until_))
@@ -92,7 +94,9 @@ Side SplitGuard::side_of_failure(Spec::Only only, TimePoint time) const {
 Side SplitGuard::judge(Spec::Only only, Failure& failure) const {
     const Side side = side_of_failure(only, failure.time);
     const bool is_live = conditions_.is_live(failure.member);
-    if (side == Side::Unknown && conditions_.has_suspects && !is_live)
+    const bool follows_check = now_ - refutation_time < std::min(checked_at_, failure.time);
+    const bool is_in_doubt = follows_check || (side == Side::Unknown && conditions_.has_suspects);
+    if (is_in_doubt && (failure.is_verdict || !is_live))
         failure.may_be_refuted = true;
     if (side != Side::Large || !failure.may_be_refuted)
         return side;
@@ -110,8 +114,9 @@ Side SplitGuard::side_of_run(Spec::Only only, std::uint64_t seq, TimePoint since
         return Side::Small;
     const bool awaits_lookup = only == Spec::Only::Quorum && conditions_.quorum_may_be_stale &&
                                !quorum_check_.has_failed(now_, seq);
-    // The agent's own leave must not stay queued until its next start.
-    const bool awaits_peers = is_starting() && !conditions_.is_leaving;
+    // Suspects soon refute or fail. The agent's own leave must not stay queued until its next
+    // start.
+    const bool awaits_peers = (is_starting() || has_suspects()) && !conditions_.is_leaving;
     return awaits_peers || awaits_lookup ? Side::Unknown : side;
 }
 

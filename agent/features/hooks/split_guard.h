@@ -62,10 +62,14 @@ public:
     // below.
     void observe(TimePoint now, const Conditions& conditions);
 
+    // Returns true if observe() must be called even without an event.
+    bool has_suspects() const { return conditions_.has_suspects; }
+
     // A failure that the agent has inferred at `time`.
     struct Failure {
         Bytes member;
         TimePoint time;
+        bool is_verdict = false;  // it is the member's own failure, and not a consequence
         bool may_be_refuted = false;
         TimePoint refute_by = never;
     };
@@ -93,6 +97,7 @@ private:
     TimePoint now_{};
     Conditions conditions_;
     std::optional<TimePoint> starting_until_;
+    TimePoint checked_at_ = TimePoint::min();  // when it last checked whether it is cut off
     SideHistory by_members_;
     SideHistory by_voters_;
     QuorumCheck quorum_check_;

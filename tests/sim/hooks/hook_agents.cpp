@@ -158,7 +158,7 @@ void HookAgents::on_effects(HostId host, const Effects& effects) {
     record_all(effects.events);
     record_all(effects.user_events);
     record_all(effects.ring_changes);
-    if (agent->is_disk_full)
+    if (agent->is_disk_full || own.scheduler.watches_side())
         own.scheduler.observe(sim_.local_time(host), conditions(host));
     // A hook that waits for its side relies on the event loop, which ticks after every input.
     const auto needs_side = [](const hooks::Spec& spec) {

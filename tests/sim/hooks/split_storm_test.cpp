@@ -159,10 +159,11 @@ private:
         for (const HostId host : dead)
             sim_.kill(host);
         expect_failures(rest, dead, /*is_required=*/true);
-        if (coin())
+        const bool cuts = delay_ == Delay::LongDebounce && dead.size() == 1 && rest.size() > 1;
+        if (coin() && !cuts)  // a member that has left does not count for the next majority
             force_leave_once_failed(rest, dead.front());
         sim_.run_for(detection);
-        if (delay_ == Delay::LongDebounce && dead.size() == 1 && rest.size() > 1)
+        if (cuts)
             cut_off_survivor(rest);
         sim_.run_for(135s);
         for (const HostId host : dead)

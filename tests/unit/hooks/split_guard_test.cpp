@@ -39,7 +39,7 @@ public:
     }
 
     SchedulerScript script;
-    std::function<bool(BytesView)> is_live = Conditions().is_live;
+    std::function<bool(BytesView)> is_live = [](BytesView) { return false; };
 
 private:
     static Spec spec_of(Spec::Only only, Duration debounce) {
@@ -81,9 +81,11 @@ TEST_CASE("SplitGuard: after a doubt with other suspects, a member has time to r
     CHECK(agent.move_to(Side::Unknown).empty());
     agent.script.conditions.has_suspects = true;
     CHECK(agent.script.tick().empty());
+    if (GENERATE(false, true))  // the check ends just before the verdict
+        CHECK(agent.move_to(Side::Large).empty());
     agent.add(1, history::Kind::MemberFailed, "n1");
     CHECK(agent.move_to(Side::Large).empty());
-    CHECK(agent.script.wait_until_due() == refutation_time);
+    CHECK(agent.script.wait_until_due() <= refutation_time);
     is_live = refutes;
     CHECK(agent.script.tick().size() == (refutes ? 0U : 1U));
 }
@@ -138,6 +140,11 @@ TEST_CASE("SplitGuard: a run that was delayed for long still waits for a doubt t
     agent.script.pass(5min);
     CHECK(agent.move_to(Side::Unknown).empty());
     SECTION("the agent is on the large side") {
+        CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
+    }
+    SECTION("a suspect that the agent needs refutes") {
+        agent.script.conditions = {.has_suspects = true};
+        CHECK(agent.script.tick().empty());
         CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
     }
     SECTION("the doubt stays") {

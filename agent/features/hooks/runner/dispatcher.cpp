@@ -270,7 +270,8 @@ void Dispatcher::tick(TimePoint now) {
         repeats_due_ = repeats_.empty() ? never : now + repeat_check_interval;
     }
     // A failure is judged by the side on which it was inferred, however late it is written.
-    if (!specs_.empty() && (!journal_.is_idle() || !journal_.last_error().empty()))
+    const bool is_behind = !journal_.is_idle() || !journal_.last_error().empty();
+    if ((is_behind && !specs_.empty()) || scheduler_.watches_side())
         scheduler_.observe(clock_.now(), conditions());
     // Return the queued runs to the scheduler, which checks `only` again once the journal works.
     if (!journal_.last_error().empty())
