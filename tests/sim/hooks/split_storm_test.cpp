@@ -247,9 +247,9 @@ private:
     // ---- choices ----
 
     bool coin() { return random_.below(std::uint64_t{2}) == 0; }
-    template <class T, std::size_t size>
-    T pick(const T (&all)[size]) {
-        return all[random_.below(std::uint64_t{size})];
+    template <class T, std::size_t Size>
+    T pick(const T (&all)[Size]) {
+        return all[random_.below(std::uint64_t{Size})];
     }
     std::size_t pick_voters() {
         const std::size_t counts[] = {0, 1, 3, 3, 3, 5};

@@ -94,7 +94,7 @@ TEST_CASE_METHOD(FirstHost, "load: a rehearsal needs no identity, keyring or dat
     }));
     files[os::service_config_file] = config;
     const LoadedConfig loaded = load(os::service_config_file, "rehearse");
-    CHECK(loaded.errors == std::vector<std::string>{});
+    CHECK(loaded.errors.empty());
     CHECK_FALSE(loaded.settings.agent.node.identity);
     CHECK(loaded.settings.agent.keyring.empty() != is_encrypted);
 }
