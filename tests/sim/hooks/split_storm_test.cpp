@@ -211,6 +211,7 @@ private:
         sim_.run_for(90s);
 
         sim_.partition({host}, others({host}));
+        sim_.run_for(1s);  // a heartbeat that is still on its way would reach the new agent
         sim_.config(host).swim.awaits_address = awaits_address;
         sim_.boot(host);
         sim_.config(host).swim.awaits_address = false;
@@ -240,6 +241,10 @@ private:
                 (voters_ > 0 && !fleet_->has_leader())) {
                 since = sim_.now();
             }
+            // A real agent repeats its lookup of the leader. These do so only for a hook.
+            for (const HostId host : voters_ > 0 ? hosts() : Hosts())
+                if (!sim_.leader(host).presumed())
+                    (void)sim_.leader_request(host, election::QueryLeader{});
             REQUIRE(sim_.now() < deadline);
         }
     }
