@@ -2,7 +2,7 @@
 from cases_departed_voters import leader_first
 from cases_hosts import new_agents
 from harness.cases import case
-from harness.enrolment import form_enrolled, succeeds
+from harness.enrolment import data_of, form_enrolled, identity_of, succeeds
 from harness.machine import Disk
 from harness.waiting import check, check_equal, wait_until
 from harness.world import World
@@ -113,6 +113,31 @@ def invite_fails_while_no_host_can_store_the_list(run):
     check(not refused.stdout and "no host has stored" in refused.stderr, f"the refusal: {refused}")
     disk.free()
     wait_until(lambda: agent.cli(*invite).returncode == 0, 40, "an invitation once there is room")
+
+
+@case(budget=60, needs=("muster", "root"))
+def init_on_a_full_disk_replaces_no_file_and_its_repeat_keeps_the_evictions(run):
+    agent = run.cluster().add("muster")
+    disk = run.closing(Disk(agent, "2m"))
+    admin = form_enrolled([agent])
+    admin.invite(agent, "stolen")
+    admin.run(agent, "evict", "stolen")
+    files = (admin.key, identity_of(agent), data_of(agent) / "hosts")
+    init = ("init", "--force", f"--admin-key={files[0]}", f"--identity={files[1]}", f"--data-dir={data_of(agent)}")
+
+    def contents():
+        return {each: each.read_bytes() for file in files for each in file.parent.glob(file.name + "*")}
+
+    before = contents()
+    disk.fill()
+    check("No space" in succeeds(agent, *init, code=1).stderr, "the reason")
+    check_equal(contents(), before, "the files after the failure")
+    disk.free()
+    succeeds(agent, *init)
+    check(all(file.read_bytes() != before[file] for file in files), "the repeat replaces all three files")
+    agent.terminate()
+    refused = admin.run(agent.start(), "invite", "stolen", "--unless-evicted", code=1)
+    check("was evicted" in refused.stderr, f"the refusal: {refused}")
 
 
 @case(needs="muster")

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <utility>
 
 #include "agent/platform/os/descriptor.h"
 #include "swim/base/errno_text.h"
@@ -43,16 +44,33 @@ Result<void> write_new(const std::string& path, BytesView content, mode_t mode) 
 }  // namespace
 
 Result<void> replace_file(const std::string& path, BytesView content, mode_t mode) {
-    const std::string target = real_path(path);
-    const std::string temp_path = target + ".new";
-    Result<void> result = write_new(temp_path, content, mode);
-    if (result && std::rename(temp_path.c_str(), target.c_str()) != 0)
-        result = Error{"cannot replace " + target + ": " + errno_text(errno)};
-    if (!result) {
-        ::unlink(temp_path.c_str());
-        return result;
-    }
-    return sync_replacement(target);
+    Result<StagedFile> staged = StagedFile::write(path, content, mode);
+    return staged ? staged->commit() : staged.error();
+}
+
+StagedFile::StagedFile(std::string target)
+    : target_(std::move(target)), temp_path_(target_ + ".new") {}
+
+StagedFile::StagedFile(StagedFile&& other) noexcept
+    : target_(std::move(other.target_)), temp_path_(std::exchange(other.temp_path_, {})) {}
+
+StagedFile::~StagedFile() {
+    if (!temp_path_.empty())
+        ::unlink(temp_path_.c_str());
+}
+
+Result<StagedFile> StagedFile::write(const std::string& path, BytesView content, mode_t mode) {
+    StagedFile file(real_path(path));
+    if (const Result<void> written = write_new(file.temp_path_, content, mode); !written)
+        return written.error();
+    return file;
+}
+
+Result<void> StagedFile::commit() {
+    if (std::rename(temp_path_.c_str(), target_.c_str()) != 0)
+        return Error{"cannot replace " + target_ + ": " + errno_text(errno)};
+    temp_path_.clear();
+    return sync_replacement(target_);
 }
 
 Result<void> sync_replacement(const std::string& target) {

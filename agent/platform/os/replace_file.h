@@ -16,6 +16,26 @@ namespace muster::os {
 // unless the error says that the file was replaced.
 Result<void> replace_file(const std::string& path, BytesView content, mode_t mode);
 
+// The two steps of replace_file(), for a caller that must write several files before it replaces
+// any. The destructor removes new content that was not committed.
+class StagedFile {
+public:
+    // Writes and syncs the new content beside the file, which stays unchanged.
+    static Result<StagedFile> write(const std::string& path, BytesView content, mode_t mode);
+    StagedFile(StagedFile&& other) noexcept;
+    StagedFile& operator=(StagedFile&&) = delete;
+    ~StagedFile();
+
+    const std::string& temp_path() const { return temp_path_; }
+    Result<void> commit();  // replaces the file
+
+private:
+    explicit StagedFile(std::string target);
+
+    std::string target_;
+    std::string temp_path_;  // empty once there is nothing to remove
+};
+
 // Syncs the directory of a file that was just renamed, so that the rename survives a crash.
 Result<void> sync_replacement(const std::string& target);
 

@@ -34,8 +34,9 @@ struct SecretFile {
     const char* flag;  // changes the path
 };
 
-// Checks all directories before it writes any file. A file gets its directory's owner, so that an
-// agent that does not run as root can read it.
+// Replaces no file until it has written all of them, because only the old identity opens the old
+// host list. A file gets its directory's owner, so that an agent that does not run as root can read
+// it.
 Result<void> write_secret_files(const std::vector<SecretFile>& files) {
     for (const SecretFile& file : files) {
         const std::string hint = std::string("run this as root, or see ") + file.flag;
@@ -44,16 +45,22 @@ Result<void> write_secret_files(const std::vector<SecretFile>& files) {
         if (auto result = os::can_replace(file.path); !result)
             return Error{result.error().text + " (" + hint + ")"};
     }
+    std::vector<os::StagedFile> staged;
     for (const SecretFile& file : files) {
-        if (auto result = os::replace_file(file.path, file.content, 0600); !result)
-            return result;
+        Result<os::StagedFile> written = os::StagedFile::write(file.path, file.content, 0600);
+        if (!written)
+            return written.error();
         const std::string parent = os::parent_of(file.path);
         struct stat directory{};
         if (::geteuid() == 0 && ::stat(parent.empty() ? "." : parent.c_str(), &directory) == 0 &&
-            ::chown(file.path.c_str(), directory.st_uid, directory.st_gid) != 0) {
+            ::lchown(written->temp_path().c_str(), directory.st_uid, directory.st_gid) != 0) {
             return Error{"cannot change the owner of " + file.path + ": " + errno_text(errno)};
         }
+        staged.push_back(*std::move(written));
     }
+    for (os::StagedFile& file : staged)
+        if (auto result = file.commit(); !result)
+            return result;
     return {};
 }
 
