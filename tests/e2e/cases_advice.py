@@ -1,9 +1,11 @@
 """Messages name the real cause, and their advice is safe to follow."""
+from concurrent.futures import ThreadPoolExecutor
+
 from cases_departed_voters import leader_first
 from cases_hosts import new_agents
 from harness.cases import case
 from harness.enrolment import data_of, form_enrolled, identity_of, succeeds
-from harness.machine import Disk
+from harness.machine import Disk, Syncs
 from harness.waiting import check, check_equal, wait_until
 from harness.world import World
 
@@ -113,6 +115,21 @@ def invite_fails_while_no_host_can_store_the_list(run):
     check(not refused.stdout and "no host has stored" in refused.stderr, f"the refusal: {refused}")
     disk.free()
     wait_until(lambda: agent.cli(*invite).returncode == 0, 40, "an invitation once there is room")
+
+
+@case(budget=60, needs="muster")
+def a_repeated_invitation_waits_while_another_one_is_stored(run):
+    agent = run.cluster().add("muster")
+    syncs = Syncs(agent)
+    admin = form_enrolled([agent])
+    identity = admin.invite(agent, "listed")
+    syncs.take(1)
+    with ThreadPoolExecutor() as pool:
+        other = pool.submit(admin.invite, agent, "newcomer")
+        wait_until(lambda: "saving" in agent.cli("hosts").stdout, 10, "the write of the list")
+        check_equal(admin.invite(agent, "listed"), identity, "the repeated invitation")
+        other.result()
+    syncs.take(0)
 
 
 @case(budget=60, needs=("muster", "root"))

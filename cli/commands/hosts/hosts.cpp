@@ -126,7 +126,9 @@ private:
             return host.state == HostState::Current || host.state == HostState::Changing;
         };
         const Clock::time_point give_up = Clock::now() + std::chrono::minutes(1);
-        Clock::time_point confirm_by;
+        constexpr std::chrono::seconds time_to_store{5};
+        // Even if the name is listed, the hosts may still be storing another command's change.
+        Clock::time_point confirm_by = Clock::now() + time_to_store;
         while (Clock::now() < give_up) {
             const auto& all = admin.status().hosts;
             Result<void> result;
@@ -141,7 +143,7 @@ private:
                 const auto published =
                     admin.publish(hosts::with_host(admin.contents(), name_, new_key()));
                 result = published ? admin.read({.wait = *published}) : published.error();
-                confirm_by = Clock::now() + std::chrono::seconds(5);
+                confirm_by = Clock::now() + time_to_store;
             } else if (std::none_of(all.begin(), all.end(), lags)) {
                 return {};
             } else if (Clock::now() < confirm_by) {
