@@ -50,6 +50,7 @@ struct Delivery {
     // A member's address and tags, only for comparing. Empty if unknown, as after a restart.
     Bytes details = {};
     std::int64_t clock_ns = 0;  // Change::clock_ns, or 0 if the delivery was loaded from the outbox
+    bool follows_member_failure = false;  // see service_changes.h; false if it was loaded
 };
 
 // The outcome of a delivery. Recording it is idempotent.

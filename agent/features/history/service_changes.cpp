@@ -128,4 +128,9 @@ std::vector<Change> service_changes(const MemberEntry* before, const Change& cha
     return changes;
 }
 
+bool follows_member_failure(const Change& change) {
+    return change.kind == Kind::ServiceDown &&
+           (change.cause == services::to_string(services::Health::Failed) || is_forgotten(change));
+}
+
 }  // namespace muster::history

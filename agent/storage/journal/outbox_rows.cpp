@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/features/history/overtaking.h"
+#include "agent/features/history/service_changes.h"
 #include "agent/storage/journal/journal_rows.h"
 #include "agent/storage/journal/journal_schema.h"
 #include "agent/storage/journal/letter_rows.h"
@@ -327,6 +328,7 @@ bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook)
     delivery.subject = change.subject;
     delivery.event_ns = change.wall_ns;
     delivery.clock_ns = change.clock_ns;
+    delivery.follows_member_failure = history::follows_member_failure(change);
     if (history::is_member_event(change.kind))
         delivery.details = change.endpoint.to_string() + ' ' + change.tags;
     if (!insert(*insert_, delivery))

@@ -43,3 +43,27 @@ TEST_CASE("service_changes: up and down alternate as the member changes") {
     CHECK(after(MemberState::Alive, {{"svc.web.b", "81/up"}}) ==
           went_down + "moved;service-up web.b 10.0.0.1:81 ;");
 }
+
+TEST_CASE("service_changes: only the loss of a member makes a service-down follow a failure") {
+    const auto [state, service, cause, follows] =
+        GENERATE(table<MemberState, std::string, std::string, bool>({
+            {MemberState::Failed, "80/up", "", true},
+            {MemberState::None, "80/up", "restart", true},  // it was forgotten while unreached
+            {MemberState::None, "80/up", "", false},
+            {MemberState::Left, "80/up", "", false},
+            {MemberState::Alive, "80/down", "restart", false},
+            {MemberState::Alive, "81/up", "", false},
+        }));
+    history::Change change;
+    change.kind = history::Kind::MemberUpdate;
+    change.to = MemberState::Alive;
+    change.endpoint = *Endpoint::parse("10.0.0.1", 7946);
+    change.tags = *cluster::encode_tags({{"svc.web.b", "80/up"}});
+    const std::optional<history::MemberEntry> before = history::entry_after(nullptr, change);
+    change.to = state;
+    change.cause = cause;
+    change.tags = *cluster::encode_tags({{"svc.web.b", service}});
+    const history::Change down = history::service_changes(&*before, change).at(0);
+    CHECK(down.kind == history::Kind::ServiceDown);
+    CHECK(history::follows_member_failure(down) == follows);
+}
