@@ -141,7 +141,6 @@ bool Scheduler::has_service_event(const std::string& hook, const Bytes& member) 
 }
 
 void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
-    self_ = self;
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {
         const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
@@ -280,7 +279,7 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
         return;
     }
     if (const Spec::Only only = hook->queue.spec().only;
-        needs_large_side(only) && is_failure(delivery.kind, delivery.subject, self_)) {
+        needs_large_side(only) && is_failure(delivery)) {
         SplitGuard::Failure failure{delivery.subject, TimePoint(Duration(delivery.clock_ns)),
                                     delivery.kind == history::Kind::MemberFailed};
         const Side side = guard_.judge(only, failure);
@@ -375,15 +374,13 @@ std::optional<std::uint64_t> Scheduler::next_in_handler_order(HookState& handler
 }
 
 bool Scheduler::watches_side() const {
-    return guard_.has_suspects() && std::any_of(hooks_.begin(), hooks_.end(), [](const auto& hook) {
-               return needs_large_side(hook->queue.spec().only);
-           });
+    return guard_.needs_samples() &&
+           std::any_of(hooks_.begin(), hooks_.end(),
+                       [](const auto& hook) { return needs_large_side(hook->queue.spec().only); });
 }
 
 bool Scheduler::lacked_quorum(const history::Change& change) const {
-    return is_failure(change.kind, change.subject, self_) &&
-           guard_.side_of_failure(Spec::Only::Quorum, TimePoint(Duration(change.clock_ns))) ==
-               Side::Small;
+    return is_failure(change) && guard_.lacked_quorum(TimePoint(Duration(change.clock_ns)));
 }
 
 // Skips the queued failures that have turned out to be from the small side.

@@ -205,7 +205,6 @@ private:
     std::map<RunId, Running> running_;
     RunId last_run_ = 0;
     Conditions conditions_;  // the latest
-    Bytes self_;
     SplitGuard guard_;
     bool is_stopping_ = false;
     Random random_;

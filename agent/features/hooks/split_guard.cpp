@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/features/history/service_changes.h"
 #include "swim/base/startup.h"
 
 namespace muster::hooks {
@@ -20,6 +21,12 @@ Side side_by_voters_for_failure(const Conditions& conditions) {
     return conditions.quorum && conditions.has_fresh_leader ? Side::Large : Side::Unknown;
 }
 
+bool is_always_failure(history::Kind kind) {
+    using history::Kind;
+    return kind == Kind::MemberFailed || kind == Kind::MemberSuspect || kind == Kind::MemberReap ||
+           kind == Kind::MembersMissing || kind == Kind::QuorumLost;
+}
+
 }  // namespace
 
 Side side_of(Spec::Only only, const Conditions& conditions) {
@@ -33,33 +40,48 @@ Side side_of(Spec::Only only, const Conditions& conditions) {
     return conditions.isolated ? Side::Unknown : Side::Large;
 }
 
-bool is_failure(history::Kind kind, BytesView subject, BytesView self) {
-    using history::Kind;
-    return kind == Kind::MemberFailed || kind == Kind::MemberSuspect || kind == Kind::MemberReap ||
-           kind == Kind::MembersMissing || kind == Kind::QuorumLost ||
-           (kind == Kind::ServiceDown && subject != self);
+bool is_failure(const history::Change& change) {
+    return is_always_failure(change.kind) || history::follows_member_failure(change);
+}
+
+bool is_failure(const history::Delivery& delivery) {
+    return is_always_failure(delivery.kind) || delivery.follows_member_failure;
 }
 
 void SideHistory::record(TimePoint now, Side side, bool has_suspects) {
     begin_ = std::min(begin_, now);
-    if (was_small_with_suspects_ && side != Side::Small)
-        periods_.back().end = now + refutation_time;
-    was_small_with_suspects_ = side == Side::Small && has_suspects;
-    if (side == Side::Unknown || (!periods_.empty() && now < periods_.back().end))
-        return;
-    if (!periods_.empty() && periods_.back().side == side)
-        periods_.pop_back();
-    periods_.push_back({now, side});
+    if (!periods_.empty()) {
+        if (periods_.back().side == side)
+            periods_.pop_back();
+        else
+            periods_.back().left_at = std::min(periods_.back().left_at, now);
+    }
+    if (side != Side::Unknown)
+        periods_.push_back({now, side, has_suspects});
     if (periods_.size() > max_periods)
         periods_.pop_front();
+}
+
+std::deque<SideHistory::Period>::const_iterator SideHistory::period_at(TimePoint time) const {
+    return std::partition_point(periods_.begin(), periods_.end(),
+                                [time](const Period& each) { return each.end < time; });
 }
 
 Side SideHistory::at(TimePoint time) const {
     if (time < begin_)
         return Side::Large;
-    const auto period = std::partition_point(
-        periods_.begin(), periods_.end(), [time](const Period& each) { return each.end < time; });
+    const auto period = period_at(time);
     return period == periods_.end() ? Side::Unknown : period->side;
+}
+
+std::optional<SideHistory::Period> SideHistory::small_side_before(TimePoint time) const {
+    const auto period = period_at(time);
+    if (period == periods_.begin())
+        return std::nullopt;
+    const Period& before = *std::prev(period);
+    if (before.side != Side::Small || before.left_at == never)
+        return std::nullopt;
+    return before;
 }
 
 void SplitGuard::observe(TimePoint now, const Conditions& conditions) {
@@ -81,29 +103,60 @@ void SplitGuard::update_lookups() {
     quorum_check_.update(now_, is_quorum_proven());
 }
 
+const SideHistory& SplitGuard::sides(Spec::Only only) const {
+    return only == Spec::Only::Quorum ? by_voters_ : by_members_;
+}
+
 Side SplitGuard::side_of_failure(Spec::Only only, TimePoint time) const {
-    const Side side = (only == Spec::Only::Quorum ? by_voters_ : by_members_).at(time);
+    const Side side = sides(only).at(time);
     if (side != Side::Unknown || now_ < time + max_wait)
         return side;
     // A majority of the voters may have no leader for good, if none of them can lead.
     return side_of(only, conditions_) == Side::Large ? Side::Large : Side::Small;
 }
 
-// A doubt ends on the large side both when a crashed leader is replaced and when a short split ends
-// before the agent has recognised it. Only in the second case does the member return.
+// Returns until when a failure at `time` may still be due to the last small side. A suspicion can
+// expire just after the link has returned. A starting agent gives its peers startup_period to
+// respond, and they can use none of it while the agent is on the small side.
+TimePoint SplitGuard::held_until(Spec::Only only, TimePoint time) const {
+    const auto small_side = sides(only).small_side_before(time);
+    if (!small_side)
+        return TimePoint::min();
+    const bool was_starting = starting_until_ && small_side->left_at <= *starting_until_;
+    return small_side->left_at + (was_starting ? startup_period : refutation_time);
+}
+
+// A doubt ends on the large side both when a host has crashed and when a short split has ended.
+// Only in the second case does the member return.
 Side SplitGuard::judge(Spec::Only only, Failure& failure) const {
     const Side side = side_of_failure(only, failure.time);
     const bool is_live = conditions_.is_live(failure.member);
+    const TimePoint hold_end = held_until(only, failure.time);
+    const bool follows_small_side = failure.time < hold_end;
     const bool follows_check = now_ - refutation_time < std::min(checked_at_, failure.time);
-    const bool is_in_doubt = follows_check || (side == Side::Unknown && conditions_.has_suspects);
+    const bool is_in_doubt =
+        follows_small_side || follows_check || (side == Side::Unknown && conditions_.has_suspects);
     if (is_in_doubt && (failure.is_verdict || !is_live))
         failure.may_be_refuted = true;
     if (side != Side::Large || !failure.may_be_refuted)
         return side;
     if (is_live)
         return Side::Small;
-    failure.refute_by = std::min(failure.refute_by, now_ + refutation_time);
+    // A refutation may not reach this agent now, so the member's time starts again afterwards.
+    if (side_of(only, conditions_) != Side::Large) {
+        failure.refute_by = never;
+        return now_ < failure.time + max_wait ? Side::Unknown : Side::Small;
+    }
+    if (failure.refute_by == never)
+        failure.refute_by = std::max(hold_end, now_ + refutation_time);
     return now_ < failure.refute_by ? Side::Unknown : Side::Large;
+}
+
+bool SplitGuard::lacked_quorum(TimePoint time) const {
+    const auto small_side = by_voters_.small_side_before(time);
+    if (small_side && small_side->had_suspects && time < small_side->left_at + refutation_time)
+        return true;
+    return side_of_failure(Spec::Only::Quorum, time) == Side::Small;
 }
 
 Side SplitGuard::side_of_run(Spec::Only only, std::uint64_t seq, TimePoint since) const {
@@ -116,7 +169,8 @@ Side SplitGuard::side_of_run(Spec::Only only, std::uint64_t seq, TimePoint since
                                !quorum_check_.has_failed(now_, seq);
     // Suspects soon refute or fail. The agent's own leave must not stay queued until its next
     // start.
-    const bool awaits_peers = (is_starting() || has_suspects()) && !conditions_.is_leaving;
+    const bool awaits_peers =
+        (is_starting() || conditions_.has_suspects) && !conditions_.is_leaving;
     return awaits_peers || awaits_lookup ? Side::Unknown : side;
 }
 

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "agent/features/history/change.h"
+#include "agent/features/history/outbox.h"
 #include "agent/features/hooks/conditions.h"
 #include "agent/features/hooks/quorum_check.h"
 #include "agent/features/hooks/spec.h"
@@ -29,28 +30,33 @@ inline constexpr Duration refutation_time = std::chrono::seconds(3);
 // Returns the side on which the agent seems to be. REQUIRES: needs_large_side(only)
 Side side_of(Spec::Only only, const Conditions& conditions);
 
-// Returns true if losing contact with other hosts can cause this event on the agent `self`.
-bool is_failure(history::Kind kind, BytesView subject, BytesView self);
+// Returns true if losing contact with other hosts can cause this event.
+bool is_failure(const history::Change& change);
+bool is_failure(const history::Delivery& delivery);
 
 // Remembers on which side the agent has been. A sample also covers the time since the previous one,
 // so a period without samples takes the side on which it ends.
 class SideHistory {
 public:
-    // A suspicion from the small side can expire just after the link has returned. So that side
-    // lasts for another refutation_time if it had suspects.
+    struct Period {
+        TimePoint end;
+        Side side;
+        bool had_suspects;          // at `end`
+        TimePoint left_at = never;  // the first sample after `end`, even if that was Unknown
+    };
+
     void record(TimePoint now, Side side, bool has_suspects);
     // Returns Unknown if no sample since `time` was clear, and Large if `time` precedes the
     // history.
     Side at(TimePoint time) const;
+    // Returns the small side that the agent had last left at `time`, unless it was on one again.
+    std::optional<Period> small_side_before(TimePoint time) const;
 
 private:
-    struct Period {
-        TimePoint end;
-        Side side;
-    };
+    std::deque<Period>::const_iterator period_at(TimePoint time) const;
+
     TimePoint begin_ = never;
     std::deque<Period> periods_;
-    bool was_small_with_suspects_ = false;  // at the latest sample
 };
 
 // The methods that take `only` require needs_large_side(only).
@@ -63,7 +69,7 @@ public:
     void observe(TimePoint now, const Conditions& conditions);
 
     // Returns true if observe() must be called even without an event.
-    bool has_suspects() const { return conditions_.has_suspects; }
+    bool needs_samples() const { return conditions_.has_suspects || is_starting(); }
 
     // A failure that the agent has inferred at `time`.
     struct Failure {
@@ -71,13 +77,15 @@ public:
         TimePoint time;
         bool is_verdict = false;  // it is the member's own failure, and not a consequence
         bool may_be_refuted = false;
-        TimePoint refute_by = never;
+        TimePoint refute_by = never;  // `never` while the agent is not on the large side
     };
 
-    // Returns the side on which the agent inferred a failure at `time`.
-    Side side_of_failure(Spec::Only only, TimePoint time) const;
-    // Like side_of_failure(), for a queued failure. Call until it returns Large or Small.
+    // Returns the side on which the agent inferred a queued failure, or Small if the member has
+    // refuted a doubtful one. Call until it returns Large or Small.
     Side judge(Spec::Only only, Failure& failure) const;
+    // Returns true if the agent had no quorum at `time`, or if a suspicion from without one may
+    // have expired then. This is for hooks that do not wait for judge().
+    bool lacked_quorum(TimePoint time) const;
     // Returns the side for the run of delivery `seq`, which has been waiting since `since`.
     Side side_of_run(Spec::Only only, std::uint64_t seq, TimePoint since) const;
     // Returns when to ask again after judge() or side_of_run() has returned Unknown.
@@ -93,6 +101,9 @@ public:
 private:
     bool is_starting() const { return starting_until_ && now_ < *starting_until_; }
     bool is_quorum_proven() const;  // so that a lookup would add nothing
+    const SideHistory& sides(Spec::Only only) const;
+    Side side_of_failure(Spec::Only only, TimePoint time) const;
+    TimePoint held_until(Spec::Only only, TimePoint time) const;
 
     TimePoint now_{};
     Conditions conditions_;

@@ -299,9 +299,12 @@ TEST_CASE("Dispatcher: a failure keeps its side of a split while the disk is ful
     HookWorld world(directory.path, {shell_hook("log", "member-failed", command), fence});
     const hooks::Conditions large{
         .quorum = true, .has_fresh_leader = true, .voters_seem_alive = true};
+    world.conditions = large;
     world.publish(joined("n1"));
+    world.pass(1ms);
     REQUIRE(world.dead().empty());  // also completes the initial reads
     world.rest();
+    world.pass(hooks::refutation_time);  // the world began on the small side
     {
         const store::FullDisk full;
         world.conditions = was_large ? large : hooks::Conditions();
@@ -317,6 +320,58 @@ TEST_CASE("Dispatcher: a failure keeps its side of a split while the disk is ful
     std::sort(calls.begin(), calls.end());
     using Calls = std::vector<std::string>;
     CHECK(calls == (was_large ? Calls{"fence yes", "log yes"} : Calls{"log no"}));
+}
+
+TEST_CASE("Dispatcher: a service-down that its member reports on the small side runs later") {
+    const bool is_reported = GENERATE(false, true);
+    const TempDir directory;
+    const std::string out = directory.path + "/out";
+    Spec pool = shell_hook("pool", "service-down", "echo $MUSTER_QUORUM >> " + out);
+    pool.only = GENERATE(Spec::Only::Majority, Spec::Only::Quorum);
+    HookWorld world(directory.path, {pool});
+    world.conditions = {.is_starting = true};
+    const auto with_service = [](Change change, const std::string& state) {
+        change.endpoint = *Endpoint::parse("10.0.0.1", 7946);
+        change.tags = *cluster::encode_tags({{"svc.web", "80/" + state}});
+        return change;
+    };
+    world.publish(with_service(joined("n1"), "up"));
+    REQUIRE(world.dead().empty());  // also completes the initial reads
+    Change update = with_service(joined("n1"), "down");
+    update.kind = Kind::MemberUpdate;
+    world.publish(is_reported ? update : with_service(failed("n1"), "up"));
+    world.until([&] { return world.status().waiting + world.status().skipped == 1; });
+    world.pass(1ms);
+
+    world.conditions = {
+        .quorum = true, .has_fresh_leader = true, .voters_seem_alive = true, .majority = true};
+    world.pass(1s);
+    world.until([&] { return world.status().waiting == 0; });
+    using Calls = std::vector<std::string>;
+    CHECK(lines_of(out) == (is_reported ? Calls{"yes"} : Calls()));
+}
+
+TEST_CASE("Dispatcher: a failure just after the small side has a quorum once it is confirmed") {
+    const TempDir directory;
+    const std::string out = directory.path + "/out";
+    const std::string command = "echo $MUSTER_HOOK $MUSTER_QUORUM >> " + out;
+    Spec fence = shell_hook("fence", "member-failed", command);
+    fence.only = Spec::Only::Quorum;
+    HookWorld world(directory.path, {shell_hook("log", "member-failed", command), fence});
+    world.conditions = {.has_suspects = true};
+    world.publish(joined("n1"));
+    world.pass(1ms);
+    REQUIRE(world.dead().empty());  // also completes the initial reads
+    world.conditions = {.quorum = true,
+                        .has_fresh_leader = true,
+                        .voters_seem_alive = true,
+                        .is_live = [](BytesView) { return false; }};
+    world.pass(1s);
+    world.publish(failed("n1"));
+    world.until([&] { return world.status(0).done == 1; });
+    world.pass(hooks::refutation_time);
+    world.until([&] { return world.status(1).waiting == 0; });
+    CHECK(lines_of(out) == std::vector<std::string>{"log no", "fence yes"});
 }
 
 TEST_CASE("Dispatcher: the list at start has the members that are not yet reached again") {

@@ -108,19 +108,83 @@ TEST_CASE("SplitGuard: a non-voter looks up the leader only until it has a fresh
     CHECK(lookups == (is_fresh ? 0 : 1));
 }
 
-TEST_CASE("SideHistory: the small side lasts longer only if it had suspects") {
-    const bool had_suspects = GENERATE(false, true);
+TEST_CASE("SideHistory: the small side is left at the first other sample") {
     const TimePoint healed{1h};
     SideHistory sides;
-    sides.record(healed - 5s, Side::Small, had_suspects);
-    sides.record(healed, Side::Large, /*has_suspects=*/true);
+    sides.record(healed - 5s, Side::Small, /*has_suspects=*/true);
+    sides.record(healed, Side::Unknown, /*has_suspects=*/true);
     sides.record(healed + 1s, Side::Large, /*has_suspects=*/false);
     sides.record(healed + 1min, Side::Large, /*has_suspects=*/false);
     CHECK(sides.at(healed - 1min) == Side::Large);
     CHECK(sides.at(healed - 5s) == Side::Small);
-    CHECK(sides.at(healed + 1s) == (had_suspects ? Side::Small : Side::Large));
-    CHECK(sides.at(healed + refutation_time + 1ms) == Side::Large);
+    CHECK(sides.at(healed) == Side::Large);
     CHECK(sides.at(healed + 2min) == Side::Unknown);
+    CHECK_FALSE(sides.small_side_before(healed - 1min));
+    CHECK_FALSE(sides.small_side_before(healed - 5s));
+    CHECK(sides.small_side_before(healed + 1s).value().left_at == healed);
+}
+
+TEST_CASE("SplitGuard: a failure just after the small side runs unless the member returns") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
+    const bool is_starting = GENERATE(false, true);
+    bool is_live = false;
+    agent.is_live = [&](BytesView) { return is_live; };
+    agent.script.conditions = {.has_suspects = !is_starting, .is_starting = is_starting};
+    CHECK(agent.script.tick().empty());
+    CHECK(agent.move_to(Side::Large).empty());
+    agent.script.pass(2s);
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    CHECK(agent.script.tick().empty());
+    agent.script.pass((is_starting ? startup_period - 2s : refutation_time) - 1ms);
+    CHECK(agent.script.tick().empty());
+    CHECK(agent.script.wait_until_due() == 1ms);
+    is_live = GENERATE(false, true);
+    CHECK(agent.script.tick().size() == (is_live ? 0U : 1U));
+    CHECK(agent.script.status("h").skipped == (is_live ? 1U : 0U));
+}
+
+TEST_CASE("SplitGuard: a failure long after the small side runs at once") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
+    const bool is_starting = GENERATE(false, true);
+    agent.script.conditions = {.is_starting = is_starting};
+    CHECK(agent.script.tick().empty());
+    CHECK(agent.move_to(Side::Large).empty());
+    agent.script.pass(is_starting ? startup_period : refutation_time);
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    CHECK(agent.script.tick() == SplitHook::Texts{"h: 1"});
+}
+
+TEST_CASE("SplitGuard: a held failure needs the large side without a break") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
+    CHECK(agent.move_to(Side::Small).empty());
+    CHECK(agent.move_to(Side::Large).empty());
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    CHECK(agent.move_to(GENERATE(Side::Small, Side::Unknown)).empty());
+    SECTION("the large side returns") {
+        CHECK(agent.move_to(Side::Large).empty());
+        CHECK(agent.script.wait_until_due() == refutation_time);
+        CHECK(agent.script.tick() == SplitHook::Texts{"h: 1"});
+    }
+    SECTION("it does not return") {
+        CHECK(agent.script.wait_until_due() == SplitGuard::max_wait - 1s);
+        CHECK(agent.script.tick().empty());
+        CHECK(agent.script.outcomes() == SplitHook::Texts{"h 1 done"});
+    }
+}
+
+TEST_CASE(
+    "SplitGuard: the lack of a quorum counts for longer only if the small side had suspects") {
+    const bool had_suspects = GENERATE(false, true);
+    const TimePoint healed{1h};
+    const Conditions large{.quorum = true, .has_fresh_leader = true, .voters_seem_alive = true};
+    SplitGuard guard;
+    guard.observe(healed - 1s,
+                  {.has_suspects = had_suspects, .is_starting = GENERATE(false, true)});
+    guard.observe(healed, large);
+    guard.observe(healed + 1min, large);
+    CHECK(guard.lacked_quorum(healed - 1s));
+    CHECK(guard.lacked_quorum(healed + 1s) == had_suspects);
+    CHECK_FALSE(guard.lacked_quorum(healed + refutation_time));
 }
 
 TEST_CASE("SplitGuard: an event that is no failure is judged only when it is due") {
@@ -129,8 +193,6 @@ TEST_CASE("SplitGuard: an event that is no failure is judged only when it is due
     agent.add(1, history::Kind::MemberJoin, "n1");
     agent.script.pass(1min);
     CHECK(agent.move_to(Side::Large) == SplitHook::Texts{"h: 1"});
-    CHECK(is_failure(history::Kind::ServiceDown, "n1", "self"));
-    CHECK_FALSE(is_failure(history::Kind::ServiceDown, "self", "self"));
 }
 
 TEST_CASE("SplitGuard: a run that was delayed for long still waits for a doubt to end") {

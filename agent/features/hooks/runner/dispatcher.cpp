@@ -434,7 +434,10 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     call.attempt = start.attempt;
     call.journal_id = journal_.journal_id();
     Caller caller = deps_.caller();
-    if (caller.quorum && start.spec->only != Spec::Only::Leader &&
+    // These hooks have already waited until the failure was confirmed.
+    const bool is_confirmed =
+        start.spec->only == Spec::Only::Leader || start.spec->only == Spec::Only::Quorum;
+    if (caller.quorum && !is_confirmed &&
         std::any_of(call.changes.begin(), call.changes.end(),
                     std::bind_front(&Scheduler::lacked_quorum, &scheduler_))) {
         caller.quorum = false;
