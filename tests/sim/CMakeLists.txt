@@ -65,6 +65,9 @@ muster_test(life_sim_tests life/boot_test.cpp life/event_audit.cpp life/fleet.cp
 muster_test(hook_sim_tests life/fleet.cpp hooks/hook_agents.cpp hooks/receiver.cpp hooks/hook_storm_test.cpp
     hooks/quorum_hook_test.cpp hooks/split_storm_test.cpp
     LIBS muster_sim_vocabulary muster_hook_driver muster_journal)
+if(TARGET hook_sim_tests AND NOT MUSTER_SANITIZE)
+    add_test(NAME hook_sim_tests_rates COMMAND hook_sim_tests "[rates]")
+endif()
 muster_link_first(hook_sim_tests muster_swim muster_cluster muster_election muster_node muster_sim muster_hooks)
 foreach(name sim_tests leader_sim_tests data_sim_tests hosts_sim_tests life_sim_tests)
     muster_link_first(${name} muster_swim muster_cluster muster_election muster_node muster_sim)

@@ -11,8 +11,19 @@
 namespace muster::sim {
 namespace {
 
+// The calls of one or more storms.
+struct Tally {
+    int seeds = 0;
+    int required = 0;
+    int lost = 0;
+    int wrong = 0;       // false or repeated
+    std::string faults;  // the broken rules, one on each line
+};
+
 class SplitStorm {
 public:
+    using Fault = std::function<void(SplitStorm&)>;
+
     explicit SplitStorm(std::uint64_t seed) : random_(seed), sim_(seed, options()) {
         fleet_.emplace(sim_, is_invited_ ? Credentials::Invitations : Credentials::SharedKey, size_,
                        voters_);
@@ -22,19 +33,74 @@ public:
             agents_.set_run_length(20s);
     }
 
-    // Returns the broken rules, one on each line.
-    std::string run() {
+    // Runs the faults for which the rules hold exactly.
+    Tally run() {
         for (int round = 0; round < 4; ++round) {
-            void (SplitStorm::* const faults[])() = {&SplitStorm::split, &SplitStorm::split,
-                                                     &SplitStorm::crash, &SplitStorm::reboot};
-            story_ += "; at " + std::to_string(sim_.elapsed() / 1s) + " s,";
-            (this->*pick(faults))();
-            calm_down();
-            check_calls();
+            const Fault faults[] = {&SplitStorm::split, &SplitStorm::split, &SplitStorm::crash,
+                                    &SplitStorm::reboot};
+            run_round(pick(faults));
         }
-        return faults_;
+        return tally_;
+    }
+    // Runs one fault three times.
+    Tally repeat(const Fault& fault) {
+        for (int round = 0; round < 3; ++round)
+            run_round(fault);
+        return tally_;
     }
     const std::string& story() const { return story_; }
+
+    // ---- faults for repeat(): each returns once it is repaired ----
+
+    // The survivors also suspect each other now and then, which puts them on the small side.
+    void crash_under_loss(double loss) {
+        const Hosts dead = some(1);
+        tell("packet loss and crash of", dead, 3min);
+        sim_.set_loss(loss);
+        sim_.run_for(random_.below(Duration(3s)));
+        sim_.kill(dead.front());
+        expect_failures(others(dead), dead, /*is_required=*/true);
+        sim_.run_for(20s);
+        sim_.set_loss(0);
+        sim_.run_for(160s);
+        boot(dead);
+    }
+
+    void flapping_link() {
+        const Hosts side = some(1 + random_.below(std::uint64_t{size_ / 2}));
+        for (int flap = 0; flap < 3; ++flap) {
+            const Duration down = 2s + random_.below(Duration(8s));
+            const Duration up = 50ms + random_.below(Duration(coin() ? 500ms : 3000ms));
+            tell("split off", side, down);
+            tell("then whole", {}, up);
+            sim_.partition(side, others(side));
+            expect_failures(side, others(side), /*is_required=*/false);
+            expect_failures(others(side), side, /*is_required=*/false);
+            sim_.run_for(down);
+            sim_.heal();
+            sim_.run_for(up);
+        }
+        fleet_->reunite(5min);
+    }
+
+    // The switch returns around the end of the agents' first 10 s.
+    void power_cut_with_late_switch() {
+        power_cut(hosts());
+        const Duration delay = 4s + random_.below(Duration(10s));
+        start_switch(delay, /*spread=*/coin() ? 200ms : 3000ms);
+        fleet_->reunite(5min);
+    }
+
+    // The switch returns within those 10 s.
+    void power_cut_that_one_host_does_not_survive() {
+        const Hosts dead = some(1);
+        tell("loss of", dead, 3min);
+        power_cut(others(dead));
+        start_switch(random_.below(Duration(7s)), /*spread=*/200ms);
+        expect_failures(others(dead), dead, /*is_required=*/true);
+        sim_.run_for(3min);
+        boot(dead);
+    }
 
 private:
     using Only = hooks::Spec::Only;
@@ -117,16 +183,26 @@ private:
     void check_calls() {
         for (const auto& [call, count] : std::exchange(calls_, {})) {
             const auto& [only, host, subject] = call;
-            if (count.seen < count.min || count.seen > count.max) {
-                faults_ += (count.seen < count.min ? "lost: " : "false or repeated: ") +
-                           name_of(only) + " on " + sim_.name(host) + " ran " +
-                           std::to_string(count.seen) + " times for " + subject + " before " +
-                           std::to_string(sim_.elapsed() / 1s) + " s\n";
-            }
+            tally_.required += count.min;
+            if (count.seen >= count.min && count.seen <= count.max)
+                continue;
+            const bool is_lost = count.seen < count.min;
+            ++(is_lost ? tally_.lost : tally_.wrong);
+            tally_.faults += (is_lost ? "lost: " : "false or repeated: ") + name_of(only) + " on " +
+                             sim_.name(host) + " ran " + std::to_string(count.seen) +
+                             " times for " + subject + " before " +
+                             std::to_string(sim_.elapsed() / 1s) + " s\n";
         }
     }
 
-    // ---- faults: each returns once it is repaired ----
+    void run_round(const Fault& fault) {
+        story_ += "; at " + std::to_string(sim_.elapsed() / 1s) + " s,";
+        fault(*this);
+        calm_down();
+        check_calls();
+    }
+
+    // ---- faults for run(), and the steps of all faults ----
 
     // A host may be unable to store what it sees until the network is whole again.
     void split() {
@@ -166,6 +242,10 @@ private:
         if (cuts)
             cut_off_survivor(rest);
         sim_.run_for(135s);
+        boot(dead);
+    }
+
+    void boot(const Hosts& dead) {
         for (const HostId host : dead)
             sim_.boot(host);
         for (const Only only : settings)
@@ -230,6 +310,38 @@ private:
         }
     }
 
+    // All hosts lose power, and `survivors` boot before the switch.
+    void power_cut(const Hosts& survivors) {
+        for (const HostId host : hosts())
+            sim_.kill(host);
+        sim_.run_for(30s);
+        unplug(hosts());
+        for (const HostId host : survivors) {
+            sim_.boot(host);
+            expect_failures({host}, but(survivors, host), /*is_required=*/false);
+            for (const Only only : settings)
+                calls_[{only, host, "start"}].max = 1;
+        }
+    }
+
+    // The ports come up one by one, between `delay` and `delay + spread`.
+    void start_switch(Duration delay, Duration spread) {
+        tell("power cut, ports up after", {}, delay);
+        sim_.run_for(delay);
+        Hosts connected;
+        for (const HostId host : some(size_)) {
+            connected.push_back(host);
+            sim_.heal();
+            unplug(others(connected));
+            sim_.run_for(random_.below(spread / static_cast<int>(size_)));
+        }
+    }
+
+    void unplug(const Hosts& unplugged) {
+        for (const HostId host : unplugged)
+            sim_.network().block_host(host, true, true);
+    }
+
     void calm_down() {
         INFO(story_);
         const auto is_calm = [this](HostId host) {
@@ -242,9 +354,11 @@ private:
                 since = sim_.now();
             }
             // A real agent repeats its lookup of the leader. These do so only for a hook.
-            for (const HostId host : voters_ > 0 ? hosts() : Hosts())
-                if (!sim_.leader(host).presumed())
+            for (const HostId host : voters_ > 0 ? hosts() : Hosts()) {
+                const election::LeaderStatus status = sim_.leader(host);
+                if (!status.presumed() || (!fleet_->has_leader() && !status.leader))
                     (void)sim_.leader_request(host, election::QueryLeader{});
+            }
             REQUIRE(sim_.now() < deadline);
         }
     }
@@ -293,17 +407,71 @@ private:
     HookAgents agents_{sim_, std::bind_front(&SplitStorm::run_hook, this)};
     std::optional<Fleet> fleet_;
     std::map<Call, Count> calls_;  // of this round
-    std::string faults_;
+    Tally tally_;
 };
 
 TEST_CASE("Hook storm: hooks for a majority or a quorum act only on the large side") {
     const std::uint64_t seed = GENERATE(from_range(seeds(20)));
     DYNAMIC_SECTION("seed " << seed) {
         SplitStorm storm(seed);
-        const std::string faults = storm.run();
+        const std::string faults = storm.run().faults;
         INFO(storm.story() << "\n" << faults);
         CHECK(faults.empty());
     }
+}
+
+// Repeats a fault with each seed, and prints the totals.
+Tally total_of(const SplitStorm::Fault& fault, unsigned seed_count) {
+    Tally total;
+    for (const std::uint64_t seed : seeds(seed_count)) {
+        SplitStorm storm(seed);
+        const Tally tally = storm.repeat(fault);
+        ++total.seeds;
+        total.required += tally.required;
+        total.lost += tally.lost;
+        total.wrong += tally.wrong;
+        if (!tally.faults.empty()) {
+            total.faults +=
+                "seed " + std::to_string(seed) + ": " + storm.story() + "\n" + tally.faults;
+        }
+    }
+    WARN(total.seeds << " seeds: " << total.lost << " of " << total.required << " runs lost, "
+                     << total.wrong << " false");
+    return total;
+}
+
+// These cases need many seeds, so CMakeLists.txt runs them apart, and not under the sanitizers.
+
+TEST_CASE("Hook storm: at most 0.3% of the runs for a crash are lost at 10% packet loss",
+          "[.rates]") {
+    const Tally total = total_of([](SplitStorm& storm) { storm.crash_under_loss(0.1); }, 40);
+    INFO(total.faults);
+    CHECK(total.lost <= 0.003 * total.required);
+}
+
+TEST_CASE("Hook storm: at most 3% of the runs for a crash are lost at 25% packet loss",
+          "[.rates]") {
+    const Tally total = total_of([](SplitStorm& storm) { storm.crash_under_loss(0.25); }, 20);
+    INFO(total.faults);
+    CHECK(total.lost <= 0.03 * total.required);
+}
+
+TEST_CASE("Hook storm: a flapping link causes at most one false run in 40 seeds", "[.rates]") {
+    const Tally total = total_of(&SplitStorm::flapping_link, 40);
+    INFO(total.faults);
+    CHECK(40 * total.wrong <= total.seeds);
+}
+
+TEST_CASE("Hook storm: after a power cut, a late switch fences no running host", "[.rates]") {
+    const Tally total = total_of(&SplitStorm::power_cut_with_late_switch, 20);
+    INFO(total.faults);
+    CHECK(total.faults.empty());
+}
+
+TEST_CASE("Hook storm: after a power cut, a host that stays off is fenced once", "[.rates]") {
+    const Tally total = total_of(&SplitStorm::power_cut_that_one_host_does_not_survive, 10);
+    INFO(total.faults);
+    CHECK(total.faults.empty());
 }
 
 }  // namespace
