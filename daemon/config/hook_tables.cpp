@@ -261,8 +261,10 @@ const std::vector<Option>& hook_options() {
          {Text},
          "Where the hook runs. With `always`, it runs on every agent that has it. With `leader`, "
          "it normally runs only on the leader; see hooks.md. With `quorum` or `majority`, it "
-         "runs only on the large side of a split, and never for a failure that the agent saw from "
-         "the small side. `quorum` counts the voters, and `majority` the members. `leader` is "
+         "runs only on the large side of a split, and not for a failure that the agent saw from "
+         "the small side. A doubtful failure waits, normally for 3 to 10 s and at most for about a "
+         "minute, and is skipped if the member returns. "
+         "`quorum` counts the voters, and `majority` the members. `leader` is "
          "rejected with the election mode `off`, or with a `batch` or `debounce` of a minute or "
          "more. `quorum` is rejected with the modes `view` and `off`. Default: `always`."},
         {"hook",
