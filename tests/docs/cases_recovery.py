@@ -132,6 +132,26 @@ def a_host_that_missed_a_new_admin_key_brings_no_setting_of_the_evicted_host(hos
     check_locked_out(hosts, "n3")
 
 
+@scene("place 3 invited voters")
+def a_needed_voter_that_is_readmitted_keeps_its_vote_and_brings_no_setting_of_the_evicted_host(hosts):
+    hosts.must("n1", "muster kv put release v7 --wait")
+    take_down(hosts, "n2", "left")
+    follow(hosts, "n1", block("security.md", "If the admin key is lost or stolen", "muster init"))
+    hosts.must("n1", "muster evict n3 --yes")
+    hosts.must("n3", "muster kv put release forged")
+    hosts.perform("start n2")
+    hosts.until("n2", "muster kv get release | grep forged")
+    hosts.until("n1", "(muster doctor || true) | grep -A3 'packets from 10.0.0.2' | grep 'Readmit a host'")
+    warning = hosts.must("n1", "muster invite n2 > /mnt/n2") + hosts.must("n2", "muster enrol --force < /mnt/n2 2>&1")
+    check("admin key" in warning and "Readmit a host" in warning, f"the advice of enrol: {warning}")
+
+    follow(hosts, "n1", block("security.md", "Readmit a host", "/kv").replace("n3", "n2"))
+    for name in ("n1", "n2"):
+        hosts.until(name, "muster wait --member n1=alive --member n2=alive --leader --timeout 1s")
+    hosts.must("n1", "muster lock proof --timeout 30s -- true")
+    check_the_setting_is_kept(hosts, ("n1", "n2"))
+
+
 @scene("place 3 invited")
 def a_downgrade_does_not_let_an_evicted_host_back_in(hosts):
     """The evicted n1 is the only seed in n2's identity."""

@@ -351,7 +351,9 @@ void check_keys(const Facts& facts, Report& out) {
              packets + " matched no key in this agent's keyring",
              facts.is_enrolled
                  ? "the sender was evicted, is not enrolled or has just caught up (see muster "
-                   "hosts); stop the agent on an evicted host, or invite and enrol it"
+                   "hosts); stop the agent on an evicted host; invite and enrol a new one; for a "
+                   "host that missed a change of the admin key, follow \"Readmit a host\" in "
+                   "docs/security.md"
                  : "compare the keys on both hosts (muster keys status, or the keyring files), and "
                    "check that the sender encrypts; if the sender's cluster uses invitations, "
                    "invite and enrol this host instead"});

@@ -358,15 +358,17 @@ private:
                          ". If this host is new to the cluster or was evicted from it, stop "
                          "musterd and empty that directory, or hooks with `only = \"leader\"` can "
                          "skip events. Then also remove any `keyring` setting that points into it. "
-                         "Keep the directory if the host stays in its cluster, or if "
-                         "the inviting cluster needs its vote for a majority (see "
-                         "form-a-cluster.md in the manual)");
+                         "If the host missed a change of the admin key, or if the inviting cluster "
+                         "needs its vote for a majority, follow \"Readmit a host\" in security.md "
+                         "instead. Keep the directory of any other host that stays in its cluster "
+                         "(see form-a-cluster.md in the manual)");
         } else if (stored && !is_same) {
             context.warn(
                 "if this host was a voter in another cluster, also empty its data directory "
                 "before the agent starts, and remove any `keyring` setting that points into it "
-                "(see maintain.md in the manual); if it was evicted, follow \"Readmit a host\" in "
-                "security.md");
+                "(see maintain.md in the manual); if it was evicted or missed a change of the "
+                "admin "
+                "key, follow \"Readmit a host\" in security.md");
         }
         if (!context.json()) {
             return (is_same ? "already enrolled as " : "enrolled as ") +
@@ -425,8 +427,9 @@ void add_enrol_command(CommandTable& table) {
          "and stores the identity unchecked. That is always the case in a cluster with a "
          "`label`.\n\n"
          "It also warns if an agent has used the data directory. Empty that directory if the host "
-         "is new to the cluster or was evicted from it, unless that cluster needs its vote for a "
-         "majority. Then also remove any `keyring` setting that points into it.\n\n"
+         "is new to the cluster or was evicted from it, and remove any `keyring` setting that "
+         "points into it. If the host missed a change of the admin key, or if the cluster needs "
+         "its vote for a majority, follow \"Readmit a host\" in security.md instead.\n\n"
          R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});
     table.add_alias("enroll");
 }
