@@ -972,8 +972,8 @@ std::vector<Option> all_options() {
          "With `quorum`, a majority of the voters elects at most one leader. With `view`, each "
          "agent picks a leader from its own member list, so agents may disagree. With `off`, this "
          "agent names no leader, but others can still pick it. Use the same mode on all hosts. By "
-         "default, an agent uses `view` until it learns of a voter. To prevent that, set "
-         "`quorum`."},
+         "default, an agent uses `view` until it learns of a voter. With `quorum`, it names "
+         "no leader until the voters have elected one."},
         {"election", "timing", text_field<&ElectionConfig::timing, parse_election_timing>(),
          "The lease to bootstrap with: `standard` (800 ms), `steady` (5 s, for hosts that stall) "
          "or `fast` (150 ms)."},
@@ -984,7 +984,8 @@ std::vector<Option> all_options() {
          OptionValue{ValueKind::Number, parse_priority, show_field<&ElectionConfig::priority>, 0,
                      UINT8_MAX},
          "The member with the highest priority is preferred as leader. A voter with priority 0 is "
-         "a witness, which votes but never leads. Without voters, priorities apply only while "
+         "a witness, which votes but does not lead. A new priority applies once a leader has seen "
+         "it, so restart the voters one at a time. Without voters, priorities apply only while "
          "every live agent has this key set."},
         {"election", "replace_after", duration_field<&ElectionConfig::replace_after>(),
          "Let the leader replace a voter that has failed or left with a spare, once the voter has "

@@ -115,7 +115,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} leaders"
-          description: "A leader in view mode may just be cut off. Otherwise there are two sets of voters, as can happen after a recovery, or a voter's data directory was copied. Two clusters in one Prometheus job also raise this alert."
+          description: "A leader that was picked without voters (view mode) may just be cut off. Otherwise there are two sets of voters, as can happen after a recovery, or a voter's data directory was copied. Two clusters in one Prometheus job also raise this alert."
           action: "Run `muster leader` on each leader and compare mode, term and voters. If one is in view mode, repair the network. Otherwise stop the work of the one with the lower term."
 
       - alert: MusterViewDisagreement
@@ -147,7 +147,7 @@ groups:
         annotations:
           summary: "Agents of {{ $labels.job }} disagree on ring {{ $labels.ring }}"
           description: "Agents return different owners for some keys."
-          action: "`muster ring status` shows the differences. Check that the ring's settings are the same everywhere."
+          action: "Run `muster ring status --ring NAME`, and check that the ring's settings are the same everywhere. If all agents agree, look for a partition."
 
       - alert: MusterServiceDown
         expr: max by (job, service) (muster_service_instances{health="healthy"}) == 0
@@ -174,7 +174,7 @@ groups:
           severity: warning
         annotations:
           summary: "Requests about locks or jobs from {{ $labels.instance }} were refused"
-          description: "The leader refused a lock or a job, because of a limit or because clocks disagree."
+          description: "The leader refused a lock or a job, because of a limit or because clocks disagree. A command or a scheduled job did not run."
           action: "`muster doctor` on the host shows the error. Compare `muster locks` with the limits in docs/limits.md."
 
       - alert: MusterHookStopped
