@@ -26,7 +26,8 @@ FIXTURE_SHA256 = {"77ef786f": "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3
                   "70fead42": "588fdfce50c1cc21d1ec07a737327db2860f04fe5029ae8f4897227ed889bb02",
                   "62f54099": "4b3ebd7b3d83eb2ed042202bc756605496e4c97806b0dd9c047f2951ef90de5c",
                   "7fb3540b": "5c45ba70d5aa999dfbb49446bfcd3daa64e764f0f645d5e6ddf20f5983aea333",
-                  "54a83b08": "7e4e22b3727cb1c6ff99e9bff2029b18608a1f2881033bf11e0f45ab479e2e17"}
+                  "54a83b08": "7e4e22b3727cb1c6ff99e9bff2029b18608a1f2881033bf11e0f45ab479e2e17",
+                  "a70cf67e": "5b767c941dbb1e86788feea974e2564b82e1d3e7bc223fa761f2bba18344c55f"}
 FixtureCase = Callable[[Run, Path], None]
 
 

@@ -23,6 +23,11 @@ def collect_rpc(voter: SingleVoter) -> None:
         api.call("forward", {"Name": "drain-status", "All": True})
 
 
+def collect_declared_tags(voter: SingleVoter) -> None:
+    for api in voter.apis:
+        api.call("services", {"Name": "web", "Local": True})
+
+
 def collect(run: Run, surface: Surface) -> None:
     voter = SingleVoter(run, surface, ("service-tags",), TABLES)
     other = voter.cluster.add("muster", "b", profile="lan", config='remote_access = "read"\n').start(voter.a)
@@ -40,3 +45,4 @@ def collect(run: Run, surface: Surface) -> None:
     for member in voter.ask("doctor", "--all")[0]["members"]:
         surface.add_value("doctor --all: .members[]", member | {"findings": member["findings"][:0]})
     collect_rpc(voter)
+    collect_declared_tags(voter)
