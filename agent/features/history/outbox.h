@@ -27,6 +27,7 @@ struct HookRoute {
     // Returns whether the hook should run for a change. Called on the journal's thread.
     std::function<bool(const Change&)> matches;
     bool keeps_call_log = false;
+    bool needs_service_ups = false;  // in AppendResult::changes, even if it does not select them
 };
 using HookRoutes = std::vector<HookRoute>;
 
@@ -50,7 +51,8 @@ struct Delivery {
     // A member's address and tags, only for comparing. Empty if unknown, as after a restart.
     Bytes details = {};
     std::int64_t clock_ns = 0;  // Change::clock_ns, or 0 if the delivery was loaded from the outbox
-    bool follows_member_failure = false;  // see service_changes.h; false if it was loaded
+    // The instance_key() if the change follows_member_failure(). Empty if the delivery was loaded.
+    Bytes lost_instance = {};
 };
 
 // The outcome of a delivery. Recording it is idempotent.
@@ -124,7 +126,8 @@ struct AppendResult {
     // The new total of each hook that lost changes in this append. An entry with a total of 0 means
     // that the hook is being notified of its earlier losses, and precedes any new total.
     std::vector<Overflow> overflows;
-    std::vector<Change> changes = {};   // all that hooks could select, if any hook keeps a call log
+    // All that hooks could select, if any hook keeps a call log. See also needs_service_ups.
+    std::vector<Change> changes = {};
     std::vector<Change> replayed = {};  // of the deliveries that are replays
 };
 

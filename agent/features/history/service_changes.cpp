@@ -133,4 +133,8 @@ bool follows_member_failure(const Change& change) {
            (change.cause == services::to_string(services::Health::Failed) || is_forgotten(change));
 }
 
+Bytes instance_key(const Change& change) {
+    return change.payload + ' ' + change.endpoint.to_string() + ' ' + change.subject;
+}
+
 }  // namespace muster::history

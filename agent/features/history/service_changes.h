@@ -21,6 +21,8 @@ std::vector<Change> service_changes(const MemberEntry* before, const Change& cha
 // Returns true for a ServiceDown that this agent has derived from the loss of the instance's
 // member. Any other was reported by that member, or follows from a leave.
 bool follows_member_failure(const Change& change);
+// Returns a text that identifies the instance of a service event, including its address.
+Bytes instance_key(const Change& change);
 
 // Returns the value of Change::extras. `published` is null for a member without a service section.
 std::optional<Bytes> encode_extras(const services::Published* published);

@@ -150,7 +150,8 @@ std::string unmatched_filter_warning(const Spec& spec, const Filter& filter,
 
 history::HookRoute route_of(const Spec& spec, const Filter& filter) {
     return {spec.name, spec.queue,
-            [filter](const Change& change) { return filter.matches(change); }, has_standbys(spec)};
+            [filter](const Change& change) { return filter.matches(change); }, has_standbys(spec),
+            needs_large_side(spec.only)};
 }
 
 }  // namespace muster::hooks

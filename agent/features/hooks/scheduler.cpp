@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "agent/features/history/service_changes.h"
 #include "agent/features/hooks/delivery_queue.h"
 #include "agent/features/hooks/failure_advice.h"
 #include "agent/features/hooks/leader/coordinator.h"
@@ -98,6 +99,21 @@ struct Scheduler::HookState {
         return !conditions.has_view && queue.spec().on.needs_view();
     }
     bool needs_quorum() const { return queue.spec().only == Spec::Only::Quorum; }
+    // Marks the unjudged service-downs whose instance comes up in one of `changes`.
+    void note_service_ups(const std::vector<history::Change>& changes) {
+        if (unjudged.empty())
+            return;
+        std::map<Bytes, std::uint64_t> last_ups;
+        for (const history::Change& change : changes)
+            if (change.kind == history::Kind::ServiceUp)
+                last_ups[history::instance_key(change)] = change.seq;
+        for (auto& [seq, failure] : unjudged) {
+            if (const auto up = last_ups.find(failure.instance);
+                up != last_ups.end() && up->second > seq) {
+                failure.is_up_again = true;
+            }
+        }
+    }
     void on_dropped(std::uint64_t seq) {
         unjudged.erase(seq);
         if (coordinator)
@@ -250,8 +266,10 @@ Scheduler::Actions Scheduler::on_written(Timestamp timestamp, const Conditions& 
         set_lost_count(each.hook, each.lost);
     for (const history::Delivery& delivery : written.deliveries)
         add(timestamp, delivery, out);
-    for (const auto& hook : hooks_)
+    for (const auto& hook : hooks_) {
+        hook->note_service_ups(written.changes);
         collect(timestamp, *hook, out);
+    }
     return out;
 }
 
@@ -281,7 +299,8 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
     if (const Spec::Only only = hook->queue.spec().only;
         needs_large_side(only) && is_failure(delivery)) {
         SplitGuard::Failure failure{delivery.subject, TimePoint(Duration(delivery.clock_ns)),
-                                    delivery.kind == history::Kind::MemberFailed};
+                                    delivery.kind == history::Kind::MemberFailed,
+                                    delivery.lost_instance};
         const Side side = guard_.judge(only, failure);
         // It must not enter the queue, where `debounce` would let it replace a true event.
         if (side == Side::Small)

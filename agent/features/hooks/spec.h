@@ -55,6 +55,10 @@ inline bool has_standbys(const Spec& spec) {
     return spec.only == Spec::Only::Leader && spec.whose != Spec::Whose::Self;
 }
 
+inline bool needs_large_side(Spec::Only only) {
+    return only == Spec::Only::Quorum || only == Spec::Only::Majority;
+}
+
 inline constexpr Duration max_wait_for_leader = std::chrono::seconds(60);
 
 // Upper limits for the configuration.

@@ -45,7 +45,7 @@ bool is_failure(const history::Change& change) {
 }
 
 bool is_failure(const history::Delivery& delivery) {
-    return is_always_failure(delivery.kind) || delivery.follows_member_failure;
+    return is_always_failure(delivery.kind) || !delivery.lost_instance.empty();
 }
 
 void SideHistory::record(TimePoint now, Side side, bool has_suspects) {
@@ -130,7 +130,8 @@ TimePoint SplitGuard::held_until(Spec::Only only, TimePoint time) const {
 // Only in the second case does the member return.
 Side SplitGuard::judge(Spec::Only only, Failure& failure) const {
     const Side side = side_of_failure(only, failure.time);
-    const bool is_live = conditions_.is_live(failure.member);
+    const bool is_live =
+        failure.instance.empty() ? conditions_.is_live(failure.member) : failure.is_up_again;
     const TimePoint hold_end = held_until(only, failure.time);
     const bool follows_small_side = failure.time < hold_end;
     const bool follows_check = now_ - refutation_time < std::min(checked_at_, failure.time);

@@ -20,10 +20,6 @@ namespace muster::hooks {
 
 enum class Side : std::uint8_t { Large, Small, Unknown };
 
-inline bool needs_large_side(Spec::Only only) {
-    return only == Spec::Only::Quorum || only == Spec::Only::Majority;
-}
-
 // A healthy member has refuted its suspicion or failure this long after a split has ended.
 inline constexpr Duration refutation_time = std::chrono::seconds(3);
 
@@ -76,6 +72,10 @@ public:
         Bytes member;
         TimePoint time;
         bool is_verdict = false;  // it is the member's own failure, and not a consequence
+        // Set for a service-down. Only a service-up refutes that, because the member can return
+        // without the service.
+        Bytes instance = {};
+        bool is_up_again = false;
         bool may_be_refuted = false;
         TimePoint refute_by = never;  // `never` while the agent is not on the large side
     };

@@ -301,10 +301,12 @@ DeliveryWriter::DeliveryWriter(Database& db, const history::HookRoutes* routes,
 }
 
 bool DeliveryWriter::add_for_matching(const Change& change) {
-    if (std::any_of(slots_.begin(), slots_.end(),
-                    [](const Slot& slot) { return slot.route->keeps_call_log; })) {
+    const auto needs_change = [&](const Slot& slot) {
+        return slot.route->keeps_call_log ||
+               (slot.route->needs_service_ups && change.kind == history::Kind::ServiceUp);
+    };
+    if (std::any_of(slots_.begin(), slots_.end(), needs_change))
         put_.changes.push_back(change);
-    }
     for (Slot& slot : slots_) {
         if (!slot.route->matches(change))
             continue;
@@ -328,7 +330,8 @@ bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook)
     delivery.subject = change.subject;
     delivery.event_ns = change.wall_ns;
     delivery.clock_ns = change.clock_ns;
-    delivery.follows_member_failure = history::follows_member_failure(change);
+    if (history::follows_member_failure(change))
+        delivery.lost_instance = history::instance_key(change);
     if (history::is_member_event(change.kind))
         delivery.details = change.endpoint.to_string() + ' ' + change.tags;
     if (!insert(*insert_, delivery))

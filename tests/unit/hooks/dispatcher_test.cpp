@@ -54,6 +54,12 @@ Change joined(const std::string& member) {
     return change;
 }
 
+Change with_service(Change change, const std::string& state, const std::string& port = "80") {
+    change.endpoint = *Endpoint::parse("10.0.0.1", 7946);
+    change.tags = *cluster::encode_tags({{"svc.web", port + "/" + state}});
+    return change;
+}
+
 Change fired(const std::string& name) {
     Change change;
     change.kind = Kind::UserEvent;
@@ -330,11 +336,6 @@ TEST_CASE("Dispatcher: a service-down that its member reports on the small side 
     pool.only = GENERATE(Spec::Only::Majority, Spec::Only::Quorum);
     HookWorld world(directory.path, {pool});
     world.conditions = {.is_starting = true};
-    const auto with_service = [](Change change, const std::string& state) {
-        change.endpoint = *Endpoint::parse("10.0.0.1", 7946);
-        change.tags = *cluster::encode_tags({{"svc.web", "80/" + state}});
-        return change;
-    };
     world.publish(with_service(joined("n1"), "up"));
     REQUIRE(world.dead().empty());  // also completes the initial reads
     Change update = with_service(joined("n1"), "down");
@@ -349,6 +350,28 @@ TEST_CASE("Dispatcher: a service-down that its member reports on the small side 
     world.until([&] { return world.status().waiting == 0; });
     using Calls = std::vector<std::string>;
     CHECK(lines_of(out) == (is_reported ? Calls{"yes"} : Calls()));
+}
+
+TEST_CASE("Dispatcher: a held service-down is skipped only if its instance returns") {
+    const auto [state, port, runs] = GENERATE(table<std::string, std::string, bool>(
+        {{"up", "80", false}, {"down", "80", true}, {"up", "81", true}}));
+    const TempDir directory;
+    Spec pool = shell_hook("pool", "service-down", "true");
+    pool.only = Spec::Only::Majority;
+    HookWorld world(directory.path, {pool});
+    world.publish(with_service(joined("n1"), "up"));
+    REQUIRE(world.dead().empty());  // also completes the initial reads
+    world.conditions = {.majority = true, .is_live = [](BytesView) { return false; }};
+    world.pass(1s);
+    world.publish(with_service(failed("n1"), "up"));
+    world.until([&] { return world.status().waiting == 1; });
+
+    world.conditions = {.majority = true};
+    world.publish(with_service(joined("n1"), state, port));
+    world.until([&] { return world.journaling->is_idle(); });
+    world.pass(hooks::refutation_time);
+    world.until([&] { return world.status().waiting == 0; });
+    CHECK(world.status().done == (runs ? 1U : 0U));
 }
 
 TEST_CASE("Dispatcher: a failure just after the small side has a quorum once it is confirmed") {
