@@ -439,7 +439,8 @@ Scheduler::Verdict Scheduler::judge_run(TimePoint now, HookState& hook, std::uin
     if (std::any_of(group.seqs.begin(), group.seqs.end(),
                     [&](std::uint64_t seq) { return hook.unjudged.contains(seq); })) {
         hook.wait_deadline = hook.unjudged_deadline;
-        return Verdict::Wait;
+        // The agent's own leave must not stay queued behind this failure until its next start.
+        return conditions_.is_leaving ? Verdict::PassOver : Verdict::Wait;
     }
     const Side side = guard_.side_of_run(only, group.seqs.back(), since);
     if (side != Side::Unknown)
@@ -492,6 +493,10 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
                                     : judge_run(timestamp.monotonic, hook, *id, since, out);
         if (verdict == Verdict::Wait)
             break;
+        if (verdict == Verdict::PassOver) {
+            passed_over.insert(after = *id);
+            continue;
+        }
         if (verdict == Verdict::Skip) {
             skip(hook, group.seqs, timestamp, out);
             hook.queue.finish(*id);

@@ -191,7 +191,7 @@ private:
                         const RunResult& result, Actions& out);
     std::optional<std::uint64_t> next_in_handler_order(HookState& handler) const;
     void judge_failures(Timestamp timestamp, HookState& hook, Actions& out);
-    enum class Verdict : std::uint8_t { Run, Wait, Skip };
+    enum class Verdict : std::uint8_t { Run, Wait, PassOver, Skip };
     Verdict judge_run(TimePoint now, HookState& hook, std::uint64_t id, TimePoint since,
                       Actions& out);
     void tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
