@@ -133,23 +133,26 @@ Side SplitGuard::judge(Spec::Only only, Failure& failure) const {
     const bool is_live =
         failure.instance.empty() ? conditions_.is_live(failure.member) : failure.is_up_again;
     const TimePoint hold_end = held_until(only, failure.time);
-    const bool follows_small_side = failure.time < hold_end;
     const bool follows_check = now_ - refutation_time < std::min(checked_at_, failure.time);
-    const bool is_in_doubt =
-        follows_small_side || follows_check || (side == Side::Unknown && conditions_.has_suspects);
-    if (is_in_doubt && (failure.is_verdict || !is_live))
+    const bool is_unsure = follows_check || (side == Side::Unknown && conditions_.has_suspects);
+    const bool is_on_large_side = side_of(only, conditions_) == Side::Large;
+    if ((is_unsure || failure.time < hold_end) && (failure.is_verdict || !is_live))
         failure.may_be_refuted = true;
+    if (is_unsure || !is_on_large_side)
+        failure.had_break = true;
     if (side != Side::Large || !failure.may_be_refuted)
         return side;
     if (is_live)
         return Side::Small;
     // A refutation may not reach this agent now, so the member's time starts again afterwards.
-    if (side_of(only, conditions_) != Side::Large) {
+    if (!is_on_large_side) {
         failure.refute_by = never;
         return now_ < failure.time + max_wait ? Side::Unknown : Side::Small;
     }
-    if (failure.refute_by == never)
-        failure.refute_by = std::max(hold_end, now_ + refutation_time);
+    if (failure.refute_by == never) {
+        failure.refute_by =
+            failure.had_break ? std::max(hold_end, now_ + refutation_time) : hold_end;
+    }
     return now_ < failure.refute_by ? Side::Unknown : Side::Large;
 }
 

@@ -77,6 +77,7 @@ public:
         Bytes instance = {};
         bool is_up_again = false;
         bool may_be_refuted = false;
+        bool had_break = false;       // the agent has not been sure of the large side all along
         TimePoint refute_by = never;  // `never` while the agent is not on the large side
     };
 

@@ -135,7 +135,7 @@ TEST_CASE("SplitGuard: a failure just after the small side runs unless the membe
     agent.script.pass(2s);
     agent.add(1, history::Kind::MemberFailed, "n1");
     CHECK(agent.script.tick().empty());
-    agent.script.pass((is_starting ? startup_period - 2s : refutation_time) - 1ms);
+    agent.script.pass((is_starting ? startup_period : refutation_time) - 2s - 1ms);
     CHECK(agent.script.tick().empty());
     CHECK(agent.script.wait_until_due() == 1ms);
     is_live = GENERATE(false, true);
