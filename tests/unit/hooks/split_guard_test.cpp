@@ -154,6 +154,20 @@ TEST_CASE("SplitGuard: a failure long after the small side runs at once") {
     CHECK(agent.script.tick() == SplitHook::Texts{"h: 1"});
 }
 
+TEST_CASE("SplitGuard: a held failure delays later events, but not those of a leaving agent") {
+    SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
+    CHECK(agent.move_to(Side::Small).empty());
+    CHECK(agent.move_to(Side::Large).empty());
+    agent.add(1, history::Kind::MemberFailed, "n1");
+    agent.add(2, history::Kind::MemberLeave, "self");
+    CHECK(agent.script.tick().empty());
+    agent.script.conditions.is_leaving = true;
+    CHECK(agent.script.tick() == SplitHook::Texts{"h: 2"});
+    agent.script.succeeds("h: 2");
+    CHECK(agent.script.tick().empty());
+    CHECK(agent.script.status("h").waiting == 1);
+}
+
 TEST_CASE("SplitGuard: a held failure needs the large side without a break") {
     SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
     CHECK(agent.move_to(Side::Small).empty());
