@@ -354,20 +354,18 @@ private:
         if (auto result = write_secret_files({identity_file(*identity)}); !result)
             return result.error();
         if (const std::string used = is_same ? "" : used_data_dir(*identity); !used.empty()) {
-            context.warn("warning: an agent has used " + format::printable(used) +
-                         ". If this host is new to the cluster or was evicted from it, stop "
-                         "musterd and empty that directory, or hooks with `only = \"leader\"` can "
-                         "skip events. Then also remove any `keyring` setting that points into it. "
-                         "If the host missed a change of the admin key, or if the inviting cluster "
-                         "needs its vote for a majority, follow \"Readmit a host\" in security.md "
-                         "instead. Keep the directory of any other host that stays in its cluster "
-                         "(see form-a-cluster.md in the manual)");
+            context.warn(
+                "warning: an agent has used " + format::printable(used) +
+                ". If this host was evicted or missed a change of the admin key, do not restart "
+                "musterd yet, but follow \"Readmit a host\" in security.md. If it is new to the "
+                "cluster, stop musterd and empty that directory, or hooks with `only = \"leader\"` "
+                "can skip events. Then also remove any `keyring` setting that points into it. "
+                "Otherwise keep the directory (see form-a-cluster.md in the manual)");
         } else if (stored && !is_same) {
             context.warn(
-                "if this host was a voter in another cluster, also empty its data directory "
-                "before the agent starts, and remove any `keyring` setting that points into it "
-                "(see maintain.md in the manual); if it was evicted or missed a change of the "
-                "admin "
+                "if this host was a voter in another cluster, also empty its data directory before "
+                "the agent starts, and remove any `keyring` setting that points into it (see "
+                "maintain.md in the manual); if it was evicted or missed a change of the admin "
                 "key, follow \"Readmit a host\" in security.md");
         }
         if (!context.json()) {
