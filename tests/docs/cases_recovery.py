@@ -148,7 +148,6 @@ def a_needed_voter_that_is_readmitted_keeps_its_vote_and_brings_no_setting_of_th
     follow(hosts, "n1", block("security.md", "Readmit a host", "/kv").replace("n3", "n2"))
     for name in ("n1", "n2"):
         hosts.until(name, "muster wait --member n1=alive --member n2=alive --leader --timeout 1s")
-    hosts.must("n1", "muster lock proof --timeout 30s -- true")
     check_the_setting_is_kept(hosts, ("n1", "n2"))
 
 

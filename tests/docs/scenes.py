@@ -15,6 +15,7 @@ import traceback
 import cases_absent  # noqa: F401 (registers its scenes)
 import cases_alerts  # noqa: F401
 import cases_examples  # noqa: F401
+import cases_fencing  # noqa: F401
 import cases_procedures  # noqa: F401
 import cases_recovery  # noqa: F401
 import cases_voters  # noqa: F401
