@@ -53,6 +53,8 @@ struct Delivery {
     std::int64_t clock_ns = 0;  // Change::clock_ns, or 0 if the delivery was loaded from the outbox
     // The instance_key() if the change follows_member_failure(). Empty if the delivery was loaded.
     Bytes lost_instance = {};
+    // For a failure: the agent has not reached the member since it started. False if it was loaded.
+    bool is_unreached = false;
 };
 
 // The outcome of a delivery. Recording it is idempotent.

@@ -298,9 +298,11 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
     }
     if (const Spec::Only only = hook->queue.spec().only;
         needs_large_side(only) && is_failure(delivery)) {
-        SplitGuard::Failure failure{delivery.subject, TimePoint(Duration(delivery.clock_ns)),
-                                    delivery.kind == history::Kind::MemberFailed,
-                                    delivery.lost_instance};
+        SplitGuard::Failure failure{.member = delivery.subject,
+                                    .time = TimePoint(Duration(delivery.clock_ns)),
+                                    .is_verdict = delivery.kind == history::Kind::MemberFailed,
+                                    .is_unreached = delivery.is_unreached,
+                                    .instance = delivery.lost_instance};
         const Side side = guard_.judge(only, failure);
         // It must not enter the queue, where `debounce` would let it replace a true event.
         if (side == Side::Small)

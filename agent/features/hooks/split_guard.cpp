@@ -115,15 +115,14 @@ Side SplitGuard::side_of_failure(Spec::Only only, TimePoint time) const {
     return side_of(only, conditions_) == Side::Large ? Side::Large : Side::Small;
 }
 
-// Returns until when a failure at `time` may still be due to the last small side. A suspicion can
-// expire just after the link has returned. A starting agent gives its peers startup_period to
-// respond, and they can use none of it while the agent is on the small side.
-TimePoint SplitGuard::held_until(Spec::Only only, TimePoint time) const {
-    const auto small_side = sides(only).small_side_before(time);
+// Returns until when the failure may still be due to the last small side. A suspicion can expire
+// just after the link has returned. A starting agent gives its peers startup_period to respond, and
+// they can use none of it while the agent is on the small side.
+TimePoint SplitGuard::held_until(Spec::Only only, const Failure& failure) const {
+    const auto small_side = sides(only).small_side_before(failure.time);
     if (!small_side)
         return TimePoint::min();
-    const bool was_starting = starting_until_ && small_side->left_at <= *starting_until_;
-    return small_side->left_at + (was_starting ? startup_period : refutation_time);
+    return small_side->left_at + (failure.is_unreached ? startup_period : refutation_time);
 }
 
 // A doubt ends on the large side both when a host has crashed and when a short split has ended.
@@ -132,7 +131,7 @@ Side SplitGuard::judge(Spec::Only only, Failure& failure) const {
     const Side side = side_of_failure(only, failure.time);
     const bool is_live =
         failure.instance.empty() ? conditions_.is_live(failure.member) : failure.is_up_again;
-    const TimePoint hold_end = held_until(only, failure.time);
+    const TimePoint hold_end = held_until(only, failure);
     const bool follows_check = now_ - refutation_time < std::min(checked_at_, failure.time);
     const bool is_unsure = follows_check || (side == Side::Unknown && conditions_.has_suspects);
     const bool is_on_large_side = side_of(only, conditions_) == Side::Large;

@@ -71,7 +71,8 @@ public:
     struct Failure {
         Bytes member;
         TimePoint time;
-        bool is_verdict = false;  // it is the member's own failure, and not a consequence
+        bool is_verdict = false;    // it is the member's own failure, and not a consequence
+        bool is_unreached = false;  // the member has not responded since this agent started
         // Set for a service-down. Only a service-up refutes that, because the member can return
         // without the service.
         Bytes instance = {};
@@ -104,7 +105,7 @@ private:
     bool is_quorum_proven() const;  // so that a lookup would add nothing
     const SideHistory& sides(Spec::Only only) const;
     Side side_of_failure(Spec::Only only, TimePoint time) const;
-    TimePoint held_until(Spec::Only only, TimePoint time) const;
+    TimePoint held_until(Spec::Only only, const Failure& failure) const;
 
     TimePoint now_{};
     Conditions conditions_;

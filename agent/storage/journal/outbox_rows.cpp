@@ -301,6 +301,8 @@ DeliveryWriter::DeliveryWriter(Database& db, const history::HookRoutes* routes,
 }
 
 bool DeliveryWriter::add_for_matching(const Change& change) {
+    if (history::is_member_event(change.kind))
+        is_from_restart_ = change.cause == history::cause_restart;
     const auto needs_change = [&](const Slot& slot) {
         return slot.route->keeps_call_log ||
                (slot.route->needs_service_ups && change.kind == history::Kind::ServiceUp);
@@ -332,6 +334,8 @@ bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook)
     delivery.clock_ns = change.clock_ns;
     if (history::follows_member_failure(change))
         delivery.lost_instance = history::instance_key(change);
+    delivery.is_unreached = is_from_restart_ && (change.kind == history::Kind::MemberFailed ||
+                                                 !delivery.lost_instance.empty());
     if (history::is_member_event(change.kind))
         delivery.details = change.endpoint.to_string() + ' ' + change.tags;
     if (!insert(*insert_, delivery))

@@ -67,6 +67,9 @@ private:
     HookCountMap& hook_counts_;
     history::AppendResult& put_;
     std::vector<Slot> slots_;
+    // Whether the last member event came from the comparison at the start. A service event has no
+    // such cause, but follows its member's event.
+    bool is_from_restart_ = false;
     std::optional<store::Statement> insert_;  // prepared on first use
 };
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "swim/base/lookup.h"
+#include "swim/base/startup.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
 #include "tests/unit/store/full_disk.h"
@@ -372,6 +373,27 @@ TEST_CASE("Dispatcher: a held service-down is skipped only if its instance retur
     world.pass(hooks::refutation_time);
     world.until([&] { return world.status().waiting == 0; });
     CHECK(world.status().done == (runs ? 1U : 0U));
+}
+
+TEST_CASE("Dispatcher: the longer hold at a start covers only an unreached member's events") {
+    const bool is_unreached = GENERATE(false, true);
+    const TempDir directory;
+    Spec hook = shell_hook("hook", GENERATE("member-failed", "service-down"), "true");
+    hook.only = Spec::Only::Majority;
+    HookWorld world(directory.path, {hook});
+    world.conditions = {
+        .majority = true, .is_live = [](BytesView) { return false; }, .is_starting = true};
+    world.publish(with_service(joined("n1"), "up"));
+    world.pass(1ms);
+    REQUIRE(world.dead().empty());  // also completes the initial reads
+    world.pass(hooks::refutation_time);
+    Change failure = with_service(failed("n1"), "up");
+    failure.cause = is_unreached ? history::cause_restart : "probe-failed";
+    world.publish(failure);
+    world.until([&] { return world.status().waiting + world.status().done == 1; });
+    CHECK(world.status().running + world.status().done == (is_unreached ? 0U : 1U));
+    world.pass(startup_period);
+    world.until([&] { return world.status().done == 1; });
 }
 
 TEST_CASE("Dispatcher: a failure just after the small side has a quorum once it is confirmed") {

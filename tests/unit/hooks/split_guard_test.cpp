@@ -32,9 +32,11 @@ public:
     }
 
     // Adds an event of the present moment.
-    void add(std::uint64_t seq, history::Kind kind, const std::string& subject) {
+    void add(std::uint64_t seq, history::Kind kind, const std::string& subject,
+             bool is_unreached = false) {
         history::Delivery delivery = script.delivery("h", seq, kind, subject);
         delivery.clock_ns = script.clock_ns();
+        delivery.is_unreached = is_unreached;
         script.add(delivery);
     }
 
@@ -133,7 +135,7 @@ TEST_CASE("SplitGuard: a failure just after the small side runs unless the membe
     CHECK(agent.script.tick().empty());
     CHECK(agent.move_to(Side::Large).empty());
     agent.script.pass(2s);
-    agent.add(1, history::Kind::MemberFailed, "n1");
+    agent.add(1, history::Kind::MemberFailed, "n1", /*is_unreached=*/is_starting);
     CHECK(agent.script.tick().empty());
     agent.script.pass((is_starting ? startup_period : refutation_time) - 2s - 1ms);
     CHECK(agent.script.tick().empty());
@@ -145,12 +147,12 @@ TEST_CASE("SplitGuard: a failure just after the small side runs unless the membe
 
 TEST_CASE("SplitGuard: a failure long after the small side runs at once") {
     SplitHook agent(GENERATE(Spec::Only::Majority, Spec::Only::Quorum), 0s);
-    const bool is_starting = GENERATE(false, true);
-    agent.script.conditions = {.is_starting = is_starting};
+    const bool is_unreached = GENERATE(false, true);
+    agent.script.conditions = {.is_starting = true};
     CHECK(agent.script.tick().empty());
     CHECK(agent.move_to(Side::Large).empty());
-    agent.script.pass(is_starting ? startup_period : refutation_time);
-    agent.add(1, history::Kind::MemberFailed, "n1");
+    agent.script.pass(is_unreached ? startup_period : refutation_time);
+    agent.add(1, history::Kind::MemberFailed, "n1", is_unreached);
     CHECK(agent.script.tick() == SplitHook::Texts{"h: 1"});
 }
 
