@@ -1,7 +1,5 @@
 #include "cli/commands/backup.h"
 
-#include <sys/stat.h>
-
 #include <cstddef>
 #include <string>
 
@@ -43,9 +41,8 @@ struct BackupCommand final : MusterdCommand {
     }
 
     ExitStatus run_with(const Context& context, Client& client) override {
-        struct stat existing{};
-        if (path == "-" || (::stat(path.c_str(), &existing) == 0 && !S_ISREG(existing.st_mode)))
-            return context.fail(path + " is not a regular file: name a file for the archive");
+        if (path == "-")
+            return context.fail("- is not a regular file: name a file for the archive");
         if (const Result<void> writable = os::can_replace(path); !writable)
             return context.fail(writable.error());
         const Result<api::BackupReply> archive = fetch_backup(context, client);

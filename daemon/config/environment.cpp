@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "agent/platform/process/program.h"
+#include "agent/storage/store/data_dir.h"
 #include "agent/storage/store/keyring_file.h"
 #include "daemon/config/files.h"
 
@@ -81,7 +82,8 @@ Environment process_environment() {
             .find_user = uid_of,
             .find_group = gid_of,
             .list_skipped = skipped_files_in,
-            .list_unread = unread_files_beside};
+            .list_unread = unread_files_beside,
+            .check_links = store::check_links};
 }
 
 }  // namespace muster

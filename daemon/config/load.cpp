@@ -129,7 +129,8 @@ public:
             make_up_key();
         } else {
             load_identity();
-            load_keys();
+            if (check_data_dir())
+                load_keys();
         }
         load_consul_token();
         if (out_.errors.empty())
@@ -483,6 +484,23 @@ private:
         Settings& s = out_.settings;
         if (s.agent.keyring.empty() && !(s.agent.keyring_file.empty() && s.identity_file.empty()))
             (void)s.agent.keyring.install(*swim::Key::from_bytes(std::string(32, 'k')));
+    }
+
+    // Returns false if the files in the data directory must not be opened. Root's --validate only
+    // warns, because the agent may run as the user who owns the link.
+    bool check_data_dir() {
+        const std::string& directory = out_.settings.agent.data_dir;
+        const Result<void> result =
+            environment_.check_links ? environment_.check_links(directory) : Result<void>();
+        if (result)
+            return true;
+        if (out_.action == LoadedConfig::Action::Validate) {
+            out_.warnings.push_back("the keys were not checked, because " + result.error().text);
+        } else {
+            out_.only_keyring_failed = out_.errors.empty();
+            out_.errors.push_back(result.error().text);
+        }
+        return false;
     }
 
     void load_keys() {

@@ -34,8 +34,8 @@ struct LoadedConfig {
     Settings settings;
     std::vector<std::string> errors;    // each names the origin, the problem and the fix
     std::vector<std::string> warnings;  // input that is ignored or unsafe
-    // The only error is an unreadable keyring file. A later start may succeed, because the file may
-    // still be on its way to this host.
+    // The only error is that the keyring file cannot be read, or cannot be read safely. A later
+    // start may succeed, because the file may still be on its way to this host.
     bool only_keyring_failed = false;
     // A hash of the input for each option that was set, and one for all [[ring]] tables. The values
     // themselves are not kept because they may be secret.

@@ -5,6 +5,7 @@ add_library(muster_os STATIC
     directories.cpp
     inherited.cpp
     journal_stream.cpp
+    links.cpp
     locked_memory.cpp
     replace_file.cpp
     socket.cpp

@@ -13,10 +13,11 @@
 
 namespace muster::os {
 
-// Returns the first `limit` bytes of the file. Blocks on the disk.
-inline Result<Bytes> read_file(const std::string& path, std::size_t limit) {
+// Returns the first `limit` bytes of the file. `flags` are added to those of open(). Blocks on the
+// disk.
+inline Result<Bytes> read_file(const std::string& path, std::size_t limit, int flags = 0) {
     constexpr std::size_t step = std::size_t{64} * 1024;
-    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | flags));
     Bytes content;
     for (std::size_t size = 0; file;) {
         content.resize(std::min(limit, size + step));

@@ -1,12 +1,11 @@
 #include "agent/platform/os/replace_file.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
-#include <cstdlib>
-#include <memory>
 #include <utility>
 
 #include "agent/platform/os/descriptor.h"
@@ -15,13 +14,6 @@
 namespace muster::os {
 
 namespace {
-
-// Resolves symbolic links, because rename() would replace the link instead of its target.
-std::string real_path(const std::string& path) {
-    const std::unique_ptr<char, void (*)(void*)> real(::realpath(path.c_str(), nullptr),
-                                                      &std::free);
-    return real ? real.get() : path;
-}
 
 std::string directory_of(const std::string& path) {
     const std::size_t slash = path.rfind('/');
@@ -43,6 +35,16 @@ Result<void> write_new(const std::string& path, BytesView content, mode_t mode) 
 
 }  // namespace
 
+Result<std::string> file_to_replace(const std::string& path, Links links) {
+    Result<std::string> target = resolve_links(path, links);
+    // A link such as /dev/stdout can lead to a pipe, which has no name to resolve.
+    if (struct stat status{};
+        ::stat((target ? *target : path).c_str(), &status) == 0 && !S_ISREG(status.st_mode)) {
+        return Error{"cannot replace " + path + ": it is not a regular file (name another file)"};
+    }
+    return target;
+}
+
 Result<void> replace_file(const std::string& path, BytesView content, mode_t mode) {
     Result<StagedFile> staged = StagedFile::write(path, content, mode);
     return staged ? staged->commit() : staged.error();
@@ -59,8 +61,12 @@ StagedFile::~StagedFile() {
         ::unlink(temp_path_.c_str());
 }
 
-Result<StagedFile> StagedFile::write(const std::string& path, BytesView content, mode_t mode) {
-    StagedFile file(real_path(path));
+Result<StagedFile> StagedFile::write(const std::string& path, BytesView content, mode_t mode,
+                                     Links links) {
+    const Result<std::string> target = file_to_replace(path, links);
+    if (!target)
+        return target.error();
+    StagedFile file(*target);
     if (const Result<void> written = write_new(file.temp_path_, content, mode); !written)
         return written.error();
     return file;
@@ -84,7 +90,10 @@ Result<void> sync_replacement(const std::string& target) {
 }
 
 Result<void> can_replace(const std::string& path) {
-    const std::string folder = directory_of(real_path(path));
+    const Result<std::string> target = file_to_replace(path);
+    if (!target)
+        return target.error();
+    const std::string folder = directory_of(*target);
     if (::access(folder.c_str(), W_OK | X_OK) != 0)
         return Error{"cannot write to " + folder + ": " + errno_text(errno)};
     return {};

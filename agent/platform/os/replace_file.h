@@ -1,15 +1,20 @@
 // Replaces a file atomically. After a crash, the file holds either the old content or all of the
-// new content. A symbolic link is followed and preserved.
+// new content. A symbolic link is followed and preserved, as resolve_links() describes.
 #pragma once
 
 #include <sys/types.h>
 
 #include <string>
 
+#include "agent/platform/os/links.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 
 namespace muster::os {
+
+// Returns the name that a new version of `path` must get. Fails if that exists and is not a regular
+// file, because a rename would destroy a device or a pipe.
+Result<std::string> file_to_replace(const std::string& path, Links links = Links::Any);
 
 // Replaces the file and blocks until it is synced to disk. The new file has the permissions `mode`,
 // less the umask. An error names the file and the step that failed. The old content is then intact,
@@ -21,7 +26,8 @@ Result<void> replace_file(const std::string& path, BytesView content, mode_t mod
 class StagedFile {
 public:
     // Writes and syncs the new content beside the file, which stays unchanged.
-    static Result<StagedFile> write(const std::string& path, BytesView content, mode_t mode);
+    static Result<StagedFile> write(const std::string& path, BytesView content, mode_t mode,
+                                    Links links = Links::Any);
     StagedFile(StagedFile&& other) noexcept;
     StagedFile& operator=(StagedFile&&) = delete;
     ~StagedFile();
@@ -39,8 +45,8 @@ private:
 // Syncs the directory of a file that was just renamed, so that the rename survives a crash.
 Result<void> sync_replacement(const std::string& target);
 
-// Returns an error that names the file's directory if replace_file() could not write to it. Writes
-// nothing.
+// Returns an error if replace_file() would refuse the file, or could not write to its directory.
+// Writes nothing.
 Result<void> can_replace(const std::string& path);
 
 }  // namespace muster::os

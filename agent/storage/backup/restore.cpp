@@ -209,6 +209,8 @@ Result<Archive> read_archive(const std::string& path) {
 
 Result<Restored> restore(Archive archive, const std::string& directory, std::uint64_t now,
                          election::VoterId id) {
+    if (auto checked = store::check_links(directory); !checked)
+        return checked.error();
     const Result<bool> was_voter =
         renew_voter(archive, now, id, replaced_term(directory, archive.member));
     if (!was_voter)

@@ -9,9 +9,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 
+#include "agent/platform/os/links.h"
+#include "agent/storage/store/stored_files.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::store {
@@ -81,6 +84,18 @@ Result<DataDir> DataDir::lock(const std::string& path, const char* if_in_use) {
     if (ftruncate(fd, 0) == 0)
         (void)!pwrite(fd, pid.data(), pid.size(), 0);
     return directory;
+}
+
+Result<void> check_links(const std::string& directory) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+         entry.increment(error)) {
+        if (!is_stored_name(entry->path().filename().native()))
+            continue;
+        if (auto target = os::resolve_links(entry->path(), os::Links::Trusted); !target)
+            return target.error();
+    }
+    return {};
 }
 
 void keep_temporary_files_in(const std::string& directory) {

@@ -1,5 +1,7 @@
 #include "agent/storage/store/stored_files.h"
 
+#include <algorithm>
+
 #include "agent/storage/store/keyring_file.h"
 #include "agent/storage/store/marker.h"
 
@@ -58,6 +60,18 @@ constexpr StoredFile stored_files[] = {
     {files::lock, FileRole::Ignored},
 };
 
+std::optional<FileRole> listed_role(std::string_view name) {
+    for (const StoredFile& file : stored_files)
+        if (file.name == name)
+            return file.role;
+    return is_keyring_name(name) ? std::optional(FileRole::Plain) : std::nullopt;
+}
+
+// Removes the suffix from the name of a copy that was set aside.
+std::string_view original_name(std::string_view name) {
+    return name.substr(0, std::min(name.find(".former-"), name.find(".damaged-")));
+}
+
 }  // namespace
 
 std::vector<std::string> files_of(FileOwner owner) {
@@ -69,17 +83,17 @@ std::vector<std::string> files_of(FileOwner owner) {
 }
 
 std::optional<FileRole> role_of(std::string_view name) {
-    for (const StoredFile& file : stored_files)
-        if (file.name == name)
-            return file.role;
-    if (is_keyring_name(name))
-        return FileRole::Plain;
+    if (const std::optional<FileRole> role = listed_role(name))
+        return role;
     if (name.ends_with(".new") || name.starts_with(files::restore_prefix) ||
-        name.find(".former-") != std::string_view::npos ||
-        name.find(".damaged-") != std::string_view::npos) {
+        original_name(name) != name) {
         return FileRole::Ignored;
     }
     return std::nullopt;
+}
+
+bool is_stored_name(std::string_view name) {
+    return listed_role(original_name(name)).has_value();
 }
 
 }  // namespace muster::store

@@ -39,6 +39,10 @@ enum class FileRole : std::uint8_t {
 // Returns nullopt if no version of the agent creates a file with this name.
 std::optional<FileRole> role_of(std::string_view name);
 
+// Returns true if muster may open a file with this name, or replace it. Unlike role_of(), it omits
+// temporary names, which are always created afresh and which a hook may use too.
+bool is_stored_name(std::string_view name);
+
 // Whom a file belongs to. stored_files.cpp says what each event does to each owner's files.
 enum class FileOwner : std::uint8_t { Host, Voter, Cluster };
 

@@ -1,5 +1,6 @@
 #include "cli/commands/hosts/enrol.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 #include "agent/frontends/api/protocol/status.h"
 #include "agent/platform/format/saved_text.h"
 #include "agent/platform/os/directories.h"
+#include "agent/platform/os/links.h"
 #include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
 #include "agent/platform/os/service_paths.h"
@@ -32,7 +34,15 @@ struct SecretFile {
     std::string path;
     Bytes content;
     const char* flag;  // changes the path
+    os::Links links = os::Links::Any;
 };
+
+// Reads a file of the data directory. The running agent's user can replace it with a link at any
+// time.
+Result<Bytes> read_stored_file(const std::string& path, std::size_t limit) {
+    const Result<std::string> target = os::resolve_links(path, os::Links::Trusted);
+    return target ? os::read_file(*target, limit, O_NOFOLLOW) : target.error();
+}
 
 // Replaces no file until it has written all of them, because only the old identity opens the old
 // host list. A file gets its directory's owner, so that an agent that does not run as root can read
@@ -47,7 +57,8 @@ Result<void> write_secret_files(const std::vector<SecretFile>& files) {
     }
     std::vector<os::StagedFile> staged;
     for (const SecretFile& file : files) {
-        Result<os::StagedFile> written = os::StagedFile::write(file.path, file.content, 0600);
+        Result<os::StagedFile> written =
+            os::StagedFile::write(file.path, file.content, 0600, file.links);
         if (!written)
             return written.error();
         const std::string parent = os::parent_of(file.path);
@@ -112,6 +123,8 @@ public:
     }
 
     ExitStatus run(const Context& context) final {
+        if (const Result<std::string> target = os::file_to_replace(identity_path_); !target)
+            return context.fail("--identity: " + target.error().text);
         Result<Client> client = context.connect_to_musterd();
         if (client) {
             Result<RunningAgent> agent = inspect_agent(*client);
@@ -200,6 +213,11 @@ public:
 private:
     Result<std::string> write(const Context& context, Client* client) override {
         const std::string list_path = data_dir_ + "/hosts";
+        if (const Result<std::string> target = os::file_to_replace(admin_key_path_); !target)
+            return Error{"--admin-key: " + target.error().text};
+        for (const std::string& path : {list_path, data_dir_ + "/keyring"})
+            if (auto target = os::resolve_links(path, os::Links::Trusted); !target)
+                return target.error();
         for (const std::string& path : {admin_key_path_, identity_path(), list_path}) {
             if (!force() && path_exists(path)) {
                 return Error{path +
@@ -221,7 +239,8 @@ private:
         if (auto result = write_secret_files(
                 {{admin_key_path_, admin_key.base64() + "\n", "--admin-key"},
                  identity_file({*name, hosts::derive_host_key(admin_key, *name, 1)}),
-                 {list_path, *hosts::seal_list(contents, admin_key), "--data-dir"}});
+                 {list_path, *hosts::seal_list(contents, admin_key), "--data-dir",
+                  os::Links::Trusted}});
             !result) {
             return result.error();
         }
@@ -255,7 +274,7 @@ private:
     // A new admin key must not undo the evictions of the old one.
     void copy_evictions(const std::string& list_path, hosts::Contents& contents) const {
         const Result<hosts::Identity> identity = stored_identity();
-        const Result<Bytes> sealed = os::read_file(list_path, hosts::max_list_size);
+        const Result<Bytes> sealed = read_stored_file(list_path, hosts::max_list_size);
         const std::optional<hosts::List> old =
             identity && sealed ? hosts::open_list(*sealed, identity->host_key) : std::nullopt;
         if (!old)
@@ -280,7 +299,7 @@ private:
     Result<swim::Key> choose_key(Client* client, const swim::Key& fresh_key) const {
         const std::string keyring = data_dir_ + "/keyring";
         if (agent() ? agent()->is_enrolled : force() && path_exists(keyring)) {
-            const Result<Bytes> text = os::read_file(keyring, swim::max_keyring_file_size);
+            const Result<Bytes> text = read_stored_file(keyring, swim::max_keyring_file_size);
             const Result<swim::Keyring> ring = text ? swim::read_keyring(*text) : text.error();
             if (!ring && agent() && !agent()->has_peers)
                 return fresh_key;

@@ -20,13 +20,6 @@ namespace muster::cli {
 
 namespace {
 
-// Follows symbolic links. A link that leads nowhere is itself the file to replace.
-std::filesystem::path follow_links(const std::filesystem::path& path) {
-    std::error_code error;
-    const std::filesystem::path target = std::filesystem::canonical(path, error);
-    return error ? path : target;
-}
-
 bool may_overwrite(const std::string& path) {
     return ::access(path.c_str(), W_OK) == 0;
 }
@@ -138,9 +131,8 @@ bool file_has_content(const std::string& path, const std::string& content) {
 }
 
 Result<void> check_output_file(const std::string& path) {
-    struct stat status{};
-    if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
-        return Error{"cannot replace " + path + ": it is not a regular file"};
+    if (const Result<std::string> target = os::file_to_replace(path); !target)
+        return target.error();
     return may_overwrite(path) ? Result<void>() : os::can_replace(path);
 }
 
@@ -152,7 +144,10 @@ Result<bool> update_output_file(const std::string& path, const std::string& cont
     }
     if (auto result = check_output_file(path); !result)
         return result.error();
-    if (auto result = write_output_file(follow_links(path), content, options); !result)
+    const Result<std::string> target = os::file_to_replace(path);
+    if (!target)
+        return target.error();
+    if (auto result = write_output_file(*target, content, options); !result)
         return result.error();
     return true;
 }
