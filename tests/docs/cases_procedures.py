@@ -78,6 +78,17 @@ def a_rename_is_not_confirmed_while_the_host_is_cut_off(hosts):
     hosts.until("n1", impatient(confirmation))
 
 
+@scene("place 1 empty")
+def a_keyring_is_not_installed_through_a_link(hosts):
+    hosts.must("n1", "mkdir /etc/serf /etc/private; muster keygen --keyring /etc/serf/keyring")
+    for page, heading in (("security.md", "Encrypt with a shared keyring"), ("serf.md", "Convert the configuration"),
+                          ("security.md", "Give a host the current keyring"),
+                          ("security.md", "Evict without invitations")):
+        hosts.must("n1", "cp /etc/serf/keyring /root; ln -sfT /etc/private /var/lib/muster/keyring")
+        hosts.must("n1", block(page, heading, "-m 600"))
+        hosts.must("n1", "cmp /etc/serf/keyring /var/lib/muster/keyring; test ! -e /etc/private/keyring")
+
+
 @scene("place 1 invited")
 def a_backup_fails_while_the_agent_is_down(hosts):
     backup = block("maintain.md", "Back up")

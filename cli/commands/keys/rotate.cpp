@@ -159,7 +159,7 @@ std::string RotateKeys::done_text(std::span<const Bytes> skipped,
     // The key is printed only on request, to keep it out of terminal scrollback.
     return text + "On each such host, run this as root before the agent starts:\n    printf '[\"" +
            (show_ ? rotation_.to : "KEY") +
-           "\"]' | install -m 600 -o muster /dev/stdin KEYRING_FILE\n"
+           "\"]' | install -m 600 -o muster /dev/stdin -T KEYRING_FILE\n"
            "Replace muster with the agent's user if it does not run under musterd.service.\n"
            "If the host has encrypt_key or MUSTER_ENCRYPT_KEY, put the key there instead.\n" +
            (show_ ? "" : "To get KEY, run `muster keys list` on a member.\n");
