@@ -151,6 +151,34 @@ def a_needed_voter_that_is_readmitted_keeps_its_vote_and_brings_no_setting_of_th
     check_the_setting_is_kept(hosts, ("n1", "n2"))
 
 
+@scene("place 3 invited voters")
+def a_readmitted_voter_that_reaches_only_the_evicted_host_does_not_fetch_its_settings_again(hosts):
+    hosts.write("n2", "/etc/muster/conf.d/encrypt.toml", f'keyring = "{KEYRING}"\n')
+    hosts.must("n1", "muster kv put release v7 --wait")
+    take_down(hosts, "n2", "left")
+    hosts.must("n1", "muster init --force")
+    status, error = hosts.run("n1", "muster invite n2")
+    check(status == 1 and "restart musterd" in error, f"the advice before the restart: {error}")
+    hosts.must("n1", "systemctl restart musterd; muster evict n3 --yes")
+    hosts.must("n3", "muster kv put release forged")
+    hosts.perform("start n2")
+    hosts.until("n2", "muster kv get release | grep forged")
+
+    # The link fails after the enrolment, so n2 starts while it can reach only n3.
+    steps = block("security.md", "Readmit a host", "/kv").replace("n3", "n2")
+    start = " && systemctl enable --now musterd"
+    check(start in steps, f"the steps do not start the agent: {steps}")
+    follow(hosts, "n1", steps.replace(start, ""))
+    hosts.perform("cut n1")
+    hosts.perform("start n2")
+    holds_for(lambda: "forged" not in hosts.run("n2", "muster kv get release")[1], GOSSIP_SECONDS,
+              "n2 has fetched the evicted host's setting")
+    hosts.perform("heal")
+    for name in ("n1", "n2"):
+        hosts.until(name, "muster wait --member n1=alive --member n2=alive --leader --timeout 1s")
+    check_the_setting_is_kept(hosts, ("n1", "n2"))
+
+
 @scene("place 3 invited")
 def a_downgrade_does_not_let_an_evicted_host_back_in(hosts):
     """The evicted n1 is the only seed in n2's identity."""

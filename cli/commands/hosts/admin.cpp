@@ -100,8 +100,9 @@ Result<void> Admin::read(const api::HostsRequest& request) {
             lists_.push_back(*std::move(list));
     if (lists_.empty()) {
         return Error{
-            "the admin key is not this cluster's: use the one that its `muster init` wrote (if "
-            "that is lost, see `muster help init`)"};
+            "the admin key is not this cluster's, or the agent does not know it yet: if you have "
+            "just run `muster init --force` on this host, restart musterd; otherwise use the key "
+            "that the cluster's `muster init` wrote (if that is lost, see `muster help init`)"};
     }
     return {};
 }

@@ -147,7 +147,8 @@ public:
         }
         if (context.json())
             return context.print(*report);
-        return context.print(*report + "Next: " + next_step(is_for_unit) + "\n");
+        const char* const first = is_restart_unsafe_ ? "follow the warning above. Only then: " : "";
+        return context.print(*report + "Next: " + first + next_step(is_for_unit) + "\n");
     }
 
 protected:
@@ -165,6 +166,11 @@ protected:
     const std::string& identity_path() const { return identity_path_; }
     bool force() const { return force_; }
     const std::optional<RunningAgent>& agent() const { return agent_; }
+    // Prints a warning that the operator must follow before the agent uses the new identity.
+    void warn_before_restart(const Context& context, const std::string& text) {
+        context.warn(text);
+        is_restart_unsafe_ = true;
+    }
 
 private:
     std::string next_step(bool is_for_unit) const {
@@ -185,6 +191,7 @@ private:
 
     std::string identity_path_ = os::service_identity_file;
     bool force_ = false;
+    bool is_restart_unsafe_ = false;
     std::optional<RunningAgent> agent_;
 };
 
@@ -373,13 +380,17 @@ private:
         if (auto result = write_secret_files({identity_file(*identity)}); !result)
             return result.error();
         if (const std::string used = is_same ? "" : used_data_dir(*identity); !used.empty()) {
-            context.warn(
+            warn_before_restart(
+                context,
                 "warning: an agent has used " + format::printable(used) +
-                ". If this host was evicted or missed a change of the admin key, do not restart "
-                "musterd yet, but follow \"Readmit a host\" in security.md. If it is new to the "
-                "cluster, stop musterd and empty that directory, or hooks with `only = \"leader\"` "
-                "can skip events. Then also remove any `keyring` setting that points into it. "
-                "Otherwise keep the directory (see form-a-cluster.md in the manual)");
+                    ". If this host was evicted or missed a change of the admin key, do not "
+                    "restart "
+                    "musterd yet, but follow \"Readmit a host\" in security.md. If it is new to "
+                    "the "
+                    "cluster, stop musterd and empty that directory, or hooks with `only = "
+                    "\"leader\"` "
+                    "can skip events. Then also remove any `keyring` setting that points into it. "
+                    "Otherwise keep the directory (see form-a-cluster.md in the manual)");
         } else if (stored && !is_same) {
             context.warn(
                 "if this host was a voter in another cluster, also empty its data directory before "
