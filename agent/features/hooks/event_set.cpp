@@ -23,10 +23,21 @@ std::vector<std::string> known_filters() {
     return known;
 }
 
+// Returns the filter that was probably meant, or an empty string. A long common prefix makes
+// unrelated names look similar, such as `member-down` and `member-join`. Beyond a single typo, the
+// last words must therefore begin with the same letter.
+std::string suggested_filter(const std::string& word, const std::vector<std::string>& known) {
+    const std::string closest = format::closest_match(word, known);
+    const std::size_t prefix = closest.rfind('-') + 1;
+    const bool has_other_last_word = prefix > 0 && word.starts_with(closest.substr(0, prefix)) &&
+                                     !word.starts_with(closest.substr(0, prefix + 1));
+    return has_other_last_word && format::edit_distance(word, closest) > 1 ? "" : closest;
+}
+
 Error unknown_event_error(std::string_view filter) {
     const std::vector<std::string> known = known_filters();
     std::string text = "unknown event '" + format::printable(filter) + "' (";
-    if (const std::string suggestion = format::closest_match(format::keyword(filter), known);
+    if (const std::string suggestion = suggested_filter(format::keyword(filter), known);
         !suggestion.empty()) {
         text += "did you mean '" + suggestion + "'? ";
     }

@@ -17,10 +17,13 @@ bool is_one_of(char c, std::string_view characters) {
 bool is_shell_wildcard(char before, char c, char after) {
     if (is_one_of(before, ".)]} "))
         return false;
+    // The start of a pattern, as in "*mail" or "jobs=*mail", has nothing to repeat.
+    if (is_one_of(before, "|=^"))
+        return is_one_of(c, "*?");
     const bool ends_word = is_one_of(after, "|)$-_");
     if (c == '?')
         return ends_word && is_one_of(before, "-_");
-    return c == '*' && (ends_word || after == '.' || is_one_of(before, "-_"));
+    return c == '*' && (ends_word || after == '.' || is_one_of(before, "-_("));
 }
 
 }  // namespace
@@ -29,10 +32,11 @@ std::string wildcard_warning(std::string_view regex) {
     // The author of an escape or a class knows that this is a regex.
     if (regex.empty() || regex.find_first_of("\\[") != std::string_view::npos)
         return {};
-    std::string meant(1, regex.front());
-    for (std::size_t at = 1; at < regex.size(); ++at) {
+    std::string meant;
+    for (std::size_t at = 0; at < regex.size(); ++at) {
+        const char before = at > 0 ? regex[at - 1] : '^';
         const char after = at + 1 < regex.size() ? regex[at + 1] : '$';
-        if (is_shell_wildcard(regex[at - 1], regex[at], after))
+        if (is_shell_wildcard(before, regex[at], after))
             meant += regex[at] == '*' ? ".*" : ".";
         else
             meant += regex[at];

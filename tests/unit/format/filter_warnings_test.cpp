@@ -11,6 +11,10 @@ TEST_CASE("wildcard_warning: suggests the regex for a shell pattern") {
         {"(web|db)-*", "(web|db)-.*"},
         {"web*.example.com", "web.*.example.com"},
         {"web-?", "web-."},
+        {"*mail*", ".*mail.*"},
+        {"jobs=*mail*", "jobs=.*mail.*"},
+        {"web*|*db", "web.*|.*db"},
+        {"(*web|?b)", "(.*web|.b)"},
     }));
     CHECK_THAT(format::wildcard_warning(pattern), Catch::Contains("did you mean '" + meant + "'"));
 }

@@ -81,6 +81,14 @@ TEST_CASE("EventSet: a list element is one filter even if it has commas or space
     CHECK_FALSE(EventSet::parse(std::vector<std::string>{"g ap"}));
 }
 
+TEST_CASE("EventSet: a common prefix is no reason for a suggestion") {
+    for (const char* name : {"member-down", "member-dead", "member-up"})
+        CHECK_THAT(error(name), !Contains("did you mean"));
+    CHECK_THAT(error("member-fail"), Contains("did you mean 'member-failed'?"));
+    CHECK_THAT(error("member-left"), Contains("did you mean 'member-leave'?"));
+    CHECK_THAT(error("member-koin"), Contains("did you mean 'member-join'?"));
+}
+
 TEST_CASE("EventSet: an error for an unknown event suggests valid ones") {
     CHECK(error("member-jion") ==
           "unknown event 'member-jion' (did you mean 'member-join'? valid events: *, all, start, "
