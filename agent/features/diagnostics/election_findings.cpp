@@ -12,14 +12,18 @@ void check_missing_voters(const ElectionFacts& facts, Report& out) {
         return;
     const ElectionFacts::ReducedQuorum& found = *facts.reduced_quorum;
     const std::size_t reachable = found.voters - found.missing_voters.size();
+    // Only a leader can replace a voter.
+    const char* const if_gone =
+        reachable >= found.needed
+            ? "if one is gone permanently, run muster voters replace OLD NEW --forward"
+            : "if a majority is gone permanently, see muster voters recover in docs/maintain.md";
     out.add(
         {format::pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
              (reachable == found.needed ? ": one more failure loses the quorum" : ""),
          std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
              " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
              found.since + "; unreachable: " + format::join(found.missing_voters),
-         "start each one, or see muster explain NAME if it is running; if one is gone permanently, "
-         "run muster voters replace OLD NEW --forward"});
+         std::string("start each one, or see muster explain NAME if it is running; ") + if_gone});
 }
 
 void check_leader(const ElectionFacts& facts, Report& out) {

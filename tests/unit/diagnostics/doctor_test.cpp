@@ -400,6 +400,12 @@ TEST_CASE("diagnose: a dual-stack agent reports the address family that its host
     CHECK(diagnose(facts).size() == 2);
 }
 
+TEST_CASE("diagnose: does not advise replacing a voter without a majority") {
+    Facts facts = healthy();
+    facts.reduced_quorum = {"03:12", {"n2", "n3"}, 3, 2};
+    CHECK_THAT(only(facts).remedy, !Contains("voters replace") && Contains("voters recover"));
+}
+
 TEST_CASE("diagnose: reports an unreachable voter") {
     Facts facts = healthy();
     facts.reduced_quorum = {"03:12", {"n3"}, 3, 2};
