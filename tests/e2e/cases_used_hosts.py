@@ -15,6 +15,7 @@ def warns(admin, via, host, *arguments):
     admin.use_identity(host)
     check("an agent has used" not in done.stdout, f"the warning is not on standard output: {done.stdout}")
     check_equal("`keyring` setting" in done.stderr, "empty" in done.stderr, f"the advice on a keyring: {done.stderr}")
+    check_equal("Next: follow the warning" in done.stdout, "do not restart" in done.stderr, f"the next step: {done}")
     return f"an agent has used {data_of(host)}." in done.stderr
 
 
