@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees many suspected members"
           description: "{{ $value }} suspicions in 5 minutes, which is many for this cluster."
-          action: "`muster history` shows the reporters. A single reporter is isolated or short of CPU. Many reporters indicate packet loss."
+          action: "`muster history` shows the reporters. If one member is suspected repeatedly, check that member. If one reporter suspects several members, check the reporter. Many reporters indicate packet loss."
 
       - alert: MusterQuorumLost
         expr: max by (job) (muster_quorum) == 0

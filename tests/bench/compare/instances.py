@@ -62,7 +62,7 @@ def member_name(number: int) -> str:
 
 
 def section_of(number: int) -> bytes:
-    """Returns a service section (agent/services/section.h) with two tags and one meta key for each instance."""
+    """Returns a section (agent/features/services/section.h) with two tags and one meta key for each instance."""
     description = packing.encode([["http", "production"], {"version": f"1.24.{number:04}"}, "", "", ""], old=True)
     entries = [[name, "", description] + ([index - TAGGED, 9000 + index, 1, ""] if index >= TAGGED else [])
                for index, name in enumerate(SERVICES)]

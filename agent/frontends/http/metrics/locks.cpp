@@ -41,7 +41,7 @@ constexpr std::array lock_labelled_metrics{
                      {"lost", "locks", "lost"}}}},
     LabelledMetric{"muster_lock_failures_total",
                    Type::Counter,
-                   "Requests about locks and jobs that no leader served, or that it refused.",
+                   "Requests to change a lock or a job that no leader served, or that it refused.",
                    "reason",
                    {{{"unavailable", "locks", "unavailable"}, {"refused", "locks", "refused"}}}},
     LabelledMetric{"muster_lock_table_entries",
