@@ -80,6 +80,12 @@ Result<std::string> read_token_file(const std::string& path, const Environment& 
     return std::string(token);
 }
 
+swim::Keyring made_up_keyring() {
+    swim::Keyring keyring;
+    (void)keyring.install(*swim::Key::from_bytes(std::string(32, 'k')));
+    return keyring;
+}
+
 class Loader {
 public:
     Loader(const std::vector<std::string>& arguments, const Environment& environment)
@@ -129,8 +135,7 @@ public:
             make_up_key();
         } else {
             load_identity();
-            if (check_data_dir())
-                load_keys();
+            load_keys();
         }
         load_consul_token();
         if (out_.errors.empty())
@@ -483,30 +488,32 @@ private:
     void make_up_key() {
         Settings& s = out_.settings;
         if (s.agent.keyring.empty() && !(s.agent.keyring_file.empty() && s.identity_file.empty()))
-            (void)s.agent.keyring.install(*swim::Key::from_bytes(std::string(32, 'k')));
+            s.agent.keyring = made_up_keyring();
     }
 
-    // Returns false if the files in the data directory must not be opened. Root's --validate only
-    // warns, because the agent may run as the user who owns the link.
-    bool check_data_dir() {
-        const std::string& directory = out_.settings.agent.data_dir;
-        const Result<void> result =
-            environment_.check_links ? environment_.check_links(directory) : Result<void>();
-        if (result)
-            return true;
-        if (out_.action == LoadedConfig::Action::Validate) {
-            out_.warnings.push_back("the keys were not checked, because " + result.error().text);
-        } else {
-            out_.only_keyring_failed = out_.errors.empty();
-            out_.errors.push_back(result.error().text);
-        }
-        return false;
+    // Root's --validate only warns about another user's link, because the agent may run as that
+    // user. The remaining checks still need to know that there is a key.
+    swim::Keyring skip_keyring(const Error& reason) {
+        const std::string warning = "the keys were not checked, because " + reason.text;
+        if (!is_in(warning, out_.warnings))
+            out_.warnings.push_back(warning);
+        return made_up_keyring();
     }
 
     void load_keys() {
+        const std::string& data_dir = out_.settings.agent.data_dir;
+        // The keys are the first thing that the agent reads from its data directory.
+        const Result<void> links =
+            environment_.check_links ? environment_.check_links(data_dir) : Result<void>();
+        if (!links && out_.action == LoadedConfig::Action::Run) {
+            out_.only_keyring_failed = out_.errors.empty();
+            return out_.errors.push_back(links.error().text);
+        }
         Environment recording = environment_;
         for (const auto reader : {&Environment::read_keyring, &Environment::read_credential}) {
-            recording.*reader = [this, reader](const std::string& path) {
+            recording.*reader = [&, reader](const std::string& path) -> Result<swim::Keyring> {
+                if (!links && path.starts_with(data_dir))
+                    return skip_keyring(links.error());
                 Result<swim::Keyring> keyring = (environment_.*reader)(path);
                 if (keyring)
                     out_.files_read.push_back(path);

@@ -155,9 +155,11 @@ def an_unprivileged_agent_follows_its_own_link_and_root_validates_without_it(run
     succeeds(agent.start(), "keys", "rotate")
     check(path.is_symlink() and keyring.read_text() != before, "the rotation did not write through the link")
 
-    done = run_in(None, BINARIES["musterd"], "--validate", f"--data-dir={data_of(agent)}")
+    validate = BINARIES["musterd"], "--validate", f"--data-dir={data_of(agent)}"
+    done = run_in(None, *validate, "--discover=prod")
     check(done.returncode == 0 and f"the keys were not checked, because {path}" in done.stderr, done)
-    check(f"read {path}" not in done.stderr, done.stderr)
+    check(f"read {path}" not in done.stderr and done.stderr.count("warning") == 1, done.stderr)
+    check_equal(run_in(None, *validate, f"--keyring={run.directory}/missing").returncode, 2, "a keyring elsewhere")
 
 
 # ---- What root may still do ----
@@ -189,7 +191,10 @@ def root_follows_its_own_links(run):
 
     backup = back_up(agent)
     agent.terminate()
-    check_equal(restore(backup, data_of(agent)).returncode, 0, "the restore")
+    link(data_of(agent) / "lock", private_file(run), owner=0)
+    os.chown(data_of(agent), NOBODY, NOBODY)
+    for _ in range(2):
+        check_equal(restore(backup, data_of(agent)).returncode, 0, "the restore")
     admin.invite(agent.start(), "n3")
     for path in (*files, cursor, data_of(agent)):
         check(path.is_symlink() and path.stat().st_size > 0, f"{path.name} was replaced, or its target is empty")

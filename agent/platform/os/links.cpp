@@ -27,14 +27,14 @@ Result<std::string> read_links(const std::string& path, Links links) {
         const ssize_t size = link ? ::readlinkat(link.get(), "", target.data(), target.size()) : -1;
         if (size < 0)
             return name;
+        target.resize(static_cast<std::size_t>(size));
         if (struct stat status{}; links == Links::Trusted && ::geteuid() == 0 &&
                                   (::fstat(link.get(), &status) != 0 || status.st_uid != 0)) {
-            return Error{name +
-                         " is another user's symbolic link, which root does not follow (remove "
-                         "it, or if you made it yourself, run: chown -h root " +
+            return Error{name + " is another user's symbolic link to " + shell_word(target) +
+                         ", and root does not follow it (remove it, or if you made it yourself, "
+                         "run: chown -h root " +
                          shell_argument(name) + ")"};
         }
-        target.resize(static_cast<std::size_t>(size));
         name = std::filesystem::path(name).parent_path() / target;
     }
     return path;
@@ -64,8 +64,8 @@ Result<std::string> resolve_links(const std::string& path, Links links) {
         }
     }
     return Error{"cannot follow the symbolic link " + path + ": " +
-                 (error != 0 ? errno_text(error) : "its target was deleted or keeps changing") +
-                 " (remove the link, or name another file)"};
+                 (error != 0 ? errno_text(error) : "its target cannot be reached by name") +
+                 " (name another file, or remove the link)"};
 }
 
 }  // namespace muster::os

@@ -105,8 +105,11 @@ Result<std::vector<std::string>> names_in(const std::string& directory) {
     return names;
 }
 
-// Root usually runs the restore, and the agent runs as the owner of the directory.
+// Root usually runs the restore, and the agent runs as the owner of the directory. A link
+// keeps its owner, or root would refuse it the next time.
 Result<void> give_to_owner(const std::string& directory, const std::string& path) {
+    if (std::error_code ignored; fs::is_symlink(path, ignored))
+        return {};
     struct stat owner{};
     if (::geteuid() == 0 && (::stat(directory.c_str(), &owner) != 0 ||
                              ::lchown(path.c_str(), owner.st_uid, owner.st_gid) != 0)) {

@@ -87,6 +87,8 @@ Result<DataDir> DataDir::lock(const std::string& path, const char* if_in_use) {
 }
 
 Result<void> check_links(const std::string& directory) {
+    if (::geteuid() != 0)
+        return {};
     std::error_code error;
     for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
          entry.increment(error)) {

@@ -35,9 +35,9 @@ private:
     int fd_;
 };
 
-// Fails if one of muster's files in `directory` is a link that this user must not follow (see
-// os::Links::Trusted). Call it before the first use of any of those files. The directory need not
-// exist.
+// Fails if this process is root, and one of muster's files in `directory` is a link that root must
+// not follow (see os::Links::Trusted). Call it before the first use of any of those files. The
+// directory need not exist.
 Result<void> check_links(const std::string& directory);
 
 // Makes SQLite keep the temporary files of large sorts in `directory`, because the host may have no
