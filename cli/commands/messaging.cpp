@@ -192,7 +192,7 @@ struct SendQuery final : Command {
                     "query only members whose whole tag value matches; repeatable")
             .caution = [](const std::string& text) {
             const std::string warning = format::pair_list_warning(text);
-            return warning.empty() ? format::wildcard_warning(text) : warning;
+            return warning.empty() ? format::wildcard_warning(text, text.find('=') + 1) : warning;
         };
         flags.option("--filter-tag", "KEY=REGEX", request.filter_tags,
                      "like --tag, but matches anywhere, as in Serf: role=web also selects webdb");

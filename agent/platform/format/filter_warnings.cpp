@@ -17,8 +17,8 @@ bool is_one_of(char c, std::string_view characters) {
 bool is_shell_wildcard(char before, char c, char after) {
     if (is_one_of(before, ".)]} "))
         return false;
-    // The start of a pattern, as in "*mail" or "jobs=*mail", has nothing to repeat.
-    if (is_one_of(before, "|=^"))
+    // The start of a pattern, as in "*mail", has nothing to repeat.
+    if (is_one_of(before, "|^"))
         return is_one_of(c, "*?");
     const bool ends_word = is_one_of(after, "|)$-_");
     if (c == '?')
@@ -28,13 +28,13 @@ bool is_shell_wildcard(char before, char c, char after) {
 
 }  // namespace
 
-std::string wildcard_warning(std::string_view regex) {
+std::string wildcard_warning(std::string_view regex, std::size_t start) {
     // The author of an escape or a class knows that this is a regex.
     if (regex.empty() || regex.find_first_of("\\[") != std::string_view::npos)
         return {};
-    std::string meant;
-    for (std::size_t at = 0; at < regex.size(); ++at) {
-        const char before = at > 0 ? regex[at - 1] : '^';
+    std::string meant(regex.substr(0, start));
+    for (std::size_t at = start; at < regex.size(); ++at) {
+        const char before = at > start ? regex[at - 1] : '^';
         const char after = at + 1 < regex.size() ? regex[at + 1] : '$';
         if (is_shell_wildcard(before, regex[at], after))
             meant += regex[at] == '*' ? ".*" : ".";

@@ -2,13 +2,15 @@
 // string for a filter that looks right. Pure.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 
 namespace muster::format {
 
-// For a shell pattern such as "web-*" where a regex must match the whole value.
-std::string wildcard_warning(std::string_view regex);
+// For a shell pattern such as "web-*" where a regex must match the whole value. `start` skips a
+// prefix that is not part of the regex, such as "role=".
+std::string wildcard_warning(std::string_view regex, std::size_t start = 0);
 
 // The same for a member's name, where it also covers a list such as "web-1,web-2".
 std::string member_regex_warning(std::string_view regex);

@@ -12,11 +12,16 @@ TEST_CASE("wildcard_warning: suggests the regex for a shell pattern") {
         {"web*.example.com", "web.*.example.com"},
         {"web-?", "web-."},
         {"*mail*", ".*mail.*"},
-        {"jobs=*mail*", "jobs=.*mail.*"},
         {"web*|*db", "web.*|.*db"},
         {"(*web|?b)", "(.*web|.b)"},
     }));
     CHECK_THAT(format::wildcard_warning(pattern), Catch::Contains("did you mean '" + meant + "'"));
+}
+
+TEST_CASE("wildcard_warning: the regex starts after a key, but not after any other equals sign") {
+    CHECK_THAT(format::wildcard_warning("jobs=*mail*", 5), Catch::Contains("'jobs=.*mail.*'?"));
+    CHECK(format::wildcard_warning("k=v>=?1", 2).empty());
+    CHECK(format::wildcard_warning("debug=?1").empty());
 }
 
 TEST_CASE("member_regex_warning: reports a list, and accepts ordinary regexes") {
