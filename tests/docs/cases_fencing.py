@@ -43,16 +43,33 @@ def a_retried_run_spares_a_host_that_has_returned_and_a_crash_is_fenced_once(hos
     check_equal(fenced(hosts), [f"{name} fences n3" for name in SURVIVORS], "the calls for a crash")
 
 
-@scene("place 1 invited")
-def only_a_timeout_of_the_wait_fences(hosts):
-    script = impatient(tomllib.loads(block("hooks.md", "Fence a failed host"))["hook"][0]["shell"])
+@scene("place 2 invited")
+def an_error_of_the_wait_fences_no_host(hosts):
+    script = tomllib.loads(block("hooks.md", "Fence a failed host"))["hook"][0]["shell"]
     hosts.write("n1", "/usr/local/bin/fence", FENCE)
     hosts.must("n1", "chmod +x /usr/local/bin/fence; touch /mnt/fenced")
+    hosts.perform("kill n2")
+    hosts.until("n1", "muster wait --member n2=failed --timeout 1s")
 
-    def run_hook(member):
-        return hosts.run("n1", f"MUSTER_SELF=n1 MUSTER_MEMBER={member} sh -c {shlex.quote(script)}")[0]
+    def hook(member, text=impatient(script)):
+        return f"MUSTER_SELF=n1 MUSTER_MEMBER={member} sh -c {shlex.quote(text)}"
 
-    check_equal((run_hook("--help"), fenced(hosts)), (0, ["n1 fences --help"]), "a name that looks like an option")
-    hosts.must("n1", ": > /mnt/fenced")
+    def check_spared(status, what):
+        check_equal((status, fenced(hosts)), (1, []), what)
+
+    check_spared(hosts.run("n1", hook("--help"))[0], "a name that looks like an option")
+    hosts.perform("pause n1")
+    check_spared(hosts.run("n1", hook("n2"))[0], "an agent that does not answer")
+    hosts.perform("go-on n1")
+
+    # The restarted agent lists n2 as failed without knowing. The first wait lasts until the crash.
+    waiting = hook("n2", script.replace("--timeout 10s", "--timeout 5m").replace("--timeout 2s", "--timeout 1m"))
+    hosts.must("n1", f"(set +e; {waiting}; echo $? > /mnt/status) &> /dev/null &")
+    hosts.until("n1", """ss -xp | grep '"muster"'""")
     hosts.perform("kill n1")
-    check_equal((run_hook("n2"), fenced(hosts)), (1, []), "a run after a crash of the agent")
+    hosts.perform("start n1")
+    hosts.until("n1", "test -s /mnt/status")
+    check_spared(int(hosts.must("n1", "cat /mnt/status")), "an agent that crashes during the wait")
+
+    hosts.must("n1", hook("n2"))
+    check_equal(fenced(hosts), ["n1 fences n2"], "the calls after a timeout")
