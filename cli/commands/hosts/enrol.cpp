@@ -380,17 +380,14 @@ private:
         if (auto result = write_secret_files({identity_file(*identity)}); !result)
             return result.error();
         if (const std::string used = is_same ? "" : used_data_dir(*identity); !used.empty()) {
-            warn_before_restart(
-                context,
+            const std::string warning =
                 "warning: an agent has used " + format::printable(used) +
-                    ". If this host was evicted or missed a change of the admin key, do not "
-                    "restart "
-                    "musterd yet, but follow \"Readmit a host\" in security.md. If it is new to "
-                    "the "
-                    "cluster, stop musterd and empty that directory, or hooks with `only = "
-                    "\"leader\"` "
-                    "can skip events. Then also remove any `keyring` setting that points into it. "
-                    "Otherwise keep the directory (see form-a-cluster.md in the manual)");
+                ". If this host was evicted or missed a change of the admin key, do not restart "
+                "musterd yet, but follow \"Readmit a host\" in security.md. If it is new to the "
+                "cluster, stop musterd and empty that directory, or hooks with `only = \"leader\"` "
+                "can skip events. Then also remove any `keyring` setting that points into it. "
+                "Otherwise keep the directory (see form-a-cluster.md in the manual)";
+            warn_before_restart(context, warning);
         } else if (stored && !is_same) {
             context.warn(
                 "if this host was a voter in another cluster, also empty its data directory before "
