@@ -97,8 +97,7 @@ StreamInput Streams::advance(TimePoint now, const Event& event, const std::vecto
         case Step::Closed:
             if (stalled(now, event, connection))
                 return input;
-            input = failed(connection, "the peer closed the stream without an answer",
-                           ErrorCode::StreamClosed);
+            input = failed(connection, "the peer closed the stream without an answer");
             break;
         case Step::OpenerDeadline:
             input = failed(connection, "timed out");
@@ -239,8 +238,7 @@ StreamInput Streams::reply_piece(TimePoint now, const Event& event, Connection& 
     } else if (progress == swim::StreamReader::Progress::Failed) {
         input = failed(connection, connection.reader.error().detail);
     } else if (connection.sent == connection.bytes.size()) {
-        input = failed(connection, "the peer closed the stream in the middle of its answer",
-                       ErrorCode::StreamClosed);
+        input = failed(connection, "the peer closed the stream in the middle of its answer");
     } else {
         schedule(now + network_.stream_delay(target, opener), opener, event.item, Step::Reply);
         return input;
@@ -266,13 +264,12 @@ BytesView Streams::next_piece(Connection& connection) {
     return piece;
 }
 
-StreamInput Streams::failed(const Connection& connection, std::string error, ErrorCode code) const {
+StreamInput Streams::failed(const Connection& connection, std::string error) const {
     return {.kind = StreamInput::Kind::Failed,
             .host = connection.opener.host,
             .id = connection.id,
             .peer = connection.target.endpoint,
-            .error = std::move(error),
-            .code = code};
+            .error = std::move(error)};
 }
 
 void Streams::retire(std::uint64_t number, StreamInput& input) {

@@ -44,7 +44,6 @@ struct StreamInput {
     const swim::StreamMessage* message = nullptr;  // set for Message
     const swim::StreamError* fault = nullptr;      // set for Refused
     std::string error;                             // set for Failed
-    ErrorCode code = ErrorCode::Other;             // of `error`
 };
 
 class Streams {
@@ -108,8 +107,7 @@ private:
     StreamInput reply_piece(TimePoint now, const Event& event, Connection& connection);
     void write(HostId host, BytesView message, Bytes& out);
     BytesView next_piece(Connection& connection);
-    StreamInput failed(const Connection& connection, std::string error,
-                       ErrorCode code = ErrorCode::Other) const;
+    StreamInput failed(const Connection& connection, std::string error) const;
     void retire(std::uint64_t number, StreamInput& input);
 
     EventQueue& queue_;

@@ -861,7 +861,7 @@ void World::advance_stream(const Event& event) {
             case StreamInput::Kind::Refused:
                 return node.stream_rejected(now, stream.id, *stream.fault);
             default:
-                return node.stream_failed(now, stream.id, Error{stream.error, stream.code});
+                return node.stream_failed(now, stream.id, Error{stream.error});
         }
     });
 }

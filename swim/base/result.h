@@ -33,7 +33,6 @@ enum class ErrorCode : std::uint8_t {
     LocksUnsupported,   // the leader runs a version without locks
     LockLimit,          // there is no room for another lock entry, kept hold or job
     RequestTooLarge,    // the request was not sent, because the agent would close the connection
-    StreamClosed,       // the peer accepted a stream, and closed it without a complete response
     SeedDeclined,       // this agent takes the seed for a member of another cluster
     JoinRefused,        // the peer takes this agent for a member of another cluster
 };

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "swim/base/bytes.h"
-#include "swim/base/result.h"
 #include "swim/base/time.h"
 
 namespace muster::remote {
@@ -24,8 +23,6 @@ struct Reply {
     std::uint64_t request = 0;
     std::string error = {};  // why there is no result; it does not repeat the member's name
     Bytes body = {};
-    // StreamClosed if the member was reached, but is too old for calls.
-    ErrorCode code = ErrorCode::Other;
 };
 
 // Another agent's call. Perform it, and pass the result to RemoteDriver::finish().

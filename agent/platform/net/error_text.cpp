@@ -29,16 +29,12 @@ std::string bind_error_text(const Endpoint& address, const std::error_code& erro
     return text + " (see --bind)";
 }
 
-bool is_closed_by_peer(const std::error_code& error) {
-    return error == std::errc::connection_reset || error == std::errc::broken_pipe;
-}
-
 std::string dial_error_text(const std::error_code& error) {
     if (error == std::errc::connection_refused)
         return "connection refused (is musterd or serf running there?)";
     if (error == std::errc::host_unreachable || error == std::errc::network_unreachable)
         return lowercase_message(error) + " (check the address and the route to it)";
-    if (is_closed_by_peer(error)) {
+    if (error == std::errc::connection_reset || error == std::errc::broken_pipe) {
         return "the connection was closed without a response (check that both agents use the same "
                "label and key)";
     }

@@ -11,8 +11,6 @@ namespace muster::net {
 // Returns the message for a failure to bind `address`.
 std::string bind_error_text(const Endpoint& address, const std::error_code& error);
 
-// Returns true if the peer has closed an established stream.
-bool is_closed_by_peer(const std::error_code& error);
 // Returns the message for a failed outbound stream. The caller adds the peer's address.
 std::string dial_error_text(const std::error_code& error);
 

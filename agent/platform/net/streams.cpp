@@ -29,11 +29,6 @@ constexpr std::size_t read_buffer_size = 65536;
 // The pause after accept() fails, usually for lack of descriptors. An immediate retry would spin.
 constexpr Duration accept_pause = std::chrono::milliseconds(200);
 
-Error dial_error(const std::error_code& error) {
-    return {dial_error_text(error),
-            is_closed_by_peer(error) ? ErrorCode::StreamClosed : ErrorCode::Other};
-}
-
 const char* timeout_error_text(Phase phase) {
     if (phase == Phase::Connecting)
         return "the connection attempt timed out (check for a firewall)";
@@ -232,7 +227,7 @@ void Streams::Impl::on_partial_read(Connection& connection) {
 void Streams::Impl::on_end(Connection& connection, const std::error_code& error) {
     if (!connection.id().inbound) {
         if (error)
-            return fail(connection, dial_error(from_asio(error)));
+            return fail(connection, Error{dial_error_text(from_asio(error))});
     } else if (connection.phase() == Phase::Reading && connection.bytes_read() > 0) {
         ++counters.cut_short;
     }

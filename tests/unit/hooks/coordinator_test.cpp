@@ -453,20 +453,17 @@ TEST_CASE("Coordinator: a host outside the line corrects only its own calls") {
     CHECK(line.run_for(10s) == Calls{"c: member-join x"});
 }
 
-TEST_CASE("Coordinator: a standby keeps an event until an older leader has finished it") {
+TEST_CASE("Coordinator: a standby leaves no event to a leader whose answers are invalid") {
     LineScript line(on_leader(), "abc");
-    line['a'].older = {1h, 1h};
+    line['a'].fixed_answer = GENERATE(Bytes(), Bytes("{}"), Bytes(no_such_hook));
     line.see("bc", deploy());
-    CHECK(line.run_for(1min).empty());
-    const bool is_able = GENERATE(false, true);
-    line['a'].older = is_able ? presumed_progress : Progress();
-    CHECK(line.run_for(10s) == (is_able ? Calls() : Calls{"b: user deploy"}));
+    CHECK(line.run_for(2min) == Calls{"b: user deploy"});
     CHECK(line.status('c').waiting == 0);
 }
 
-TEST_CASE("Coordinator: an older standby learns the age of the leader's backlog") {
+TEST_CASE("Coordinator: a leader reports the age of its backlog") {
     LineScript line(on_leader(), "ab");
-    line['b'].older = Progress();
+    line['b'].fixed_answer = no_such_hook;
     line['a'].hook_hangs = true;
     line.see("a", deploy());
     CHECK(line.run_for(5s) == Calls{"a: user deploy"});

@@ -29,7 +29,7 @@ public:
         bool is_frozen = false;
         bool hook_fails = false;
         bool hook_hangs = false;
-        std::optional<Progress> older;  // set if it answers like version 0.4
+        std::optional<Bytes> fixed_answer;  // if set, it only gives this answer to every question
         std::vector<Scheduler::RunId> runs;
         std::vector<std::pair<TimePoint, Question>> questions;
     };
@@ -100,7 +100,7 @@ public:
     std::vector<std::string> run_for(Duration time) {
         for (const TimePoint end = now_ + time; now_ < end; now_ += std::chrono::milliseconds(50)) {
             for (auto& [name, host] : hosts_)
-                if (!host.is_frozen && !host.older)
+                if (!host.is_frozen && !host.fixed_answer)
                     step(name, host);
         }
         return std::exchange(calls_, {});
@@ -110,8 +110,8 @@ public:
 
     Bytes answer(char name, char from, const Bytes& question) {
         Host& host = hosts_[name];
-        if (host.older)
-            return question.starts_with(progress_question) ? encode(*host.older) : "{}";
+        if (host.fixed_answer)
+            return *host.fixed_answer;
         Scheduler::Actions out;
         Bytes body = host.scheduler->answer(now(name), conditions(name), Bytes(1, from), question,
                                             std::chrono::hours(1), /*is_behind=*/false, out);

@@ -92,7 +92,6 @@ struct Agent final : net::StreamHandler {
     void stream_failed(TimePoint /*now*/, swim::StreamId id, const Endpoint& to,
                        const Error& error) override {
         callbacks.push_back("failed " + std::to_string(id.number) + ": " + error.text);
-        last_code = error.code;
         last_from = to;
     }
     void stream_rejected(TimePoint /*now*/, swim::StreamId id, const Endpoint& /*from*/,
@@ -118,7 +117,6 @@ struct Agent final : net::StreamHandler {
     std::vector<std::string> callbacks;
     std::vector<swim::StreamId> asked;
     Endpoint last_from;
-    ErrorCode last_code = ErrorCode::Other;
     net::Streams streams;
 };
 
@@ -289,7 +287,6 @@ TEST_CASE("Streams: reports an early close or an invalid response") {
         CHECK(agent.callbacks[0] ==
               "failed 1: the connection was closed without a response (check that both agents use "
               "the same label and key)");
-        CHECK(agent.last_code == ErrorCode::StreamClosed);
     }
     SECTION("invalid response") {
         asio::write(*accepted, asio::buffer("\xff\xff\xff\xff", 4));

@@ -28,7 +28,7 @@ struct Poll {
         Bytes rival = {};
         bool is_confirmed = false;  // see Report
     };
-    // What a leader without a call log has finished.
+    // What a leader that has no call log for the hook has finished.
     struct Coverage {
         TimePoint watching_since;
         TimePoint finished_before;
@@ -43,7 +43,6 @@ struct Poll {
     TimePoint expires = TimePoint::min();  // `never` until all have answered or timed out
     bool has_leader_answered = false;
     std::optional<Coverage> leader_coverage;
-    bool has_older_peer = false;
 
     bool is_open() const { return expires == never; }
 };

@@ -114,7 +114,7 @@ Progress decode_progress(BytesView body) {
     const auto watching_for = format::parse_uint(body.substr(0, space));
     const auto backlog = format::parse_uint(body.substr(space + 1));
     if (!watching_for || !backlog)
-        return presumed_progress;
+        return {};
     const auto age = [](std::uint64_t count) {
         constexpr std::uint64_t limit = presumed_progress.watching_for / progress_unit;
         return progress_unit * static_cast<Duration::rep>(std::min(count, limit));

@@ -55,19 +55,19 @@ inline constexpr BytesView no_such_hook = "no such hook";
 Bytes encode(const LogMessage& message);
 std::optional<LogMessage> decode_log_message(BytesView body);
 
-// ---- The question of version 0.4, which has no call log ----
+// ---- The question for a leader that has answered no_such_hook ----
 
 // How far a member has got with one hook. The default covers no event.
 struct Progress {
     Duration watching_for{};  // how long it has received the cluster's events
     Duration backlog{};       // the age of its oldest unfinished event
 };
-// For a member that is too old to report, or does not have the hook.
+// For a member that does not have the hook.
 inline constexpr Progress presumed_progress{std::chrono::years(1), {}};
 
 inline constexpr BytesView progress_question = "hook-progress ";  // the hook's name follows
 Bytes encode(const Progress& progress);
-Progress decode_progress(BytesView body);  // returns presumed_progress for any other answer
+Progress decode_progress(BytesView body);  // an invalid answer covers no event
 
 // Returns true if a remote call is one of the two questions.
 bool is_hook_question(BytesView body);

@@ -24,9 +24,9 @@ Bytes stream_payload(BytesView message) {
 
 }  // namespace
 
-void RemoteDriver::Outgoing::fail(const std::string& error, ErrorCode code) {
-    reply = remote::Reply{
-        .error = error + (ticket != 0 ? "; it may have received the request" : ""), .code = code};
+void RemoteDriver::Outgoing::fail(const std::string& error) {
+    reply =
+        remote::Reply{.error = error + (ticket != 0 ? "; it may have received the request" : "")};
 }
 
 void RemoteDriver::Outgoing::repeat_later(TimePoint now) {
@@ -102,15 +102,12 @@ bool RemoteDriver::receive_stream(TimePoint now, swim::StreamId id,
     return true;
 }
 
-// An older musterd reads the first request, and closes the connection.
 bool RemoteDriver::stream_failed(TimePoint now, swim::StreamId id, const Error& error) {
     const auto stream = streams_.extract(id);
     if (!stream)
         return false;
     Outgoing& outgoing = outgoing_.at(stream.mapped());
-    if (outgoing.ticket == 0 && error.code == ErrorCode::StreamClosed)
-        outgoing.fail("it cannot answer, probably because its musterd is older", error.code);
-    else if (outgoing.ticket == 0 || ++outgoing.failures >= max_remote_failures)
+    if (outgoing.ticket == 0 || ++outgoing.failures >= max_remote_failures)
         outgoing.fail("it cannot be reached: " + error.text);
     else
         outgoing.repeat_later(now);

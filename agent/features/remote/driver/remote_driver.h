@@ -39,7 +39,7 @@ private:
         unsigned failures = 0;  // in a row
         std::optional<remote::Reply> reply = {};
 
-        void fail(const std::string& error, ErrorCode code = ErrorCode::Other);
+        void fail(const std::string& error);
         void repeat_later(TimePoint now);
     };
 
