@@ -6,8 +6,6 @@ namespace muster::cli {
 
 Result<api::ForwardReply> forward(const Context& context, const api::ForwardRequest& request) {
     Result<api::ForwardReply> reply = context.request(commands::forward, request);
-    if (!reply && reply.error().code == ErrorCode::UnknownCommand)
-        return Error{"this agent is too old to ask other members: run the command on their hosts"};
     if (reply && reply->replies.empty())
         return Error{"the agent's reply names no member"};
     return reply;

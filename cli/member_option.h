@@ -10,7 +10,7 @@ namespace muster::cli {
 // A change is stored and announced before it is answered, and a change of voters may take 40 s.
 inline constexpr Duration remote_change_timeout = api::max_forward_timeout;
 
-// Like Context::request(), with a clear error if the agent is too old to forward commands.
+// Like Context::request(). A reply has at least one member.
 Result<api::ForwardReply> forward(const Context& context, const api::ForwardRequest& request);
 // Returns "MEMBER: ERROR".
 std::string error_text(const api::ForwardedReply& reply);

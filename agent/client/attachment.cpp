@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "agent/client/session.h"
-#include "agent/frontends/api/protocol/data.h"
 #include "agent/frontends/api/protocol/local_services.h"
 #include "agent/frontends/api/protocol/services.h"
 #include "agent/platform/os/signals.h"
@@ -78,12 +77,6 @@ Attachment::Attachment(const std::string& instance, std::uint16_t port,
                                   .instance_tags = description.tags,
                                   .meta = {description.meta.begin(), description.meta.end()}},
         options);
-    // An agent without member data would ignore the description.
-    if ((!description.tags.empty() || !description.meta.empty()) &&
-        !parts_->connection.call(api::commands::data, {.local = true},
-                                 deadline_in(options.patience))) {
-        throw client::Error("this musterd does not support instance tags or meta: upgrade it");
-    }
     const auto reply = parts_->connection.call(api::commands::service_attach, parts_->request,
                                                deadline_in(options.patience));
     if (!reply)

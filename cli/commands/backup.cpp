@@ -46,11 +46,8 @@ struct BackupCommand final : MusterdCommand {
         if (const Result<void> writable = os::can_replace(path); !writable)
             return context.fail(writable.error());
         const Result<api::BackupReply> archive = fetch_backup(context, client);
-        if (!archive) {
-            return context.fail(archive.error().code == ErrorCode::UnknownCommand
-                                    ? "this musterd does not support backups: upgrade it"
-                                    : archive.error().text);
-        }
+        if (!archive)
+            return context.fail(archive.error());
         // The file may belong to the agent itself. Every archive starts with the same word.
         const Bytes magic = archive->data.substr(0, archive->data.find(' '));
         if (const Result<Bytes> old = os::read_file(path, magic.size());

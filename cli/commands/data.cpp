@@ -11,15 +11,9 @@ namespace {
 // A value up to this size fits in a request, so the agent can state its exact excess.
 constexpr std::size_t max_data_input = 1'000'000;
 
-ExitStatus fail_data_request(const Context& context, const Error& error) {
-    return context.fail(error.code == ErrorCode::UnknownCommand
-                            ? "this musterd does not support member data: upgrade it"
-                            : error.text);
-}
-
 ExitStatus show_data_write(const Context& context, const Result<api::DataWriteReply>& reply) {
     if (!reply)
-        return fail_data_request(context, reply.error());
+        return context.fail(reply.error());
     return context.print(context.json() ? to_json(*reply) : "");
 }
 
@@ -78,7 +72,7 @@ struct DataGet final : Command {
         request.local = request.member.empty();
         const Result<api::DataReply> reply = context.request(commands::data, request);
         if (!reply)
-            return fail_data_request(context, reply.error());
+            return context.fail(reply.error());
         std::optional<Bytes> value;
         for (const api::MemberData& each : reply->members)
             if (const auto found = each.data.find(request.key); found != each.data.end())
@@ -123,7 +117,7 @@ struct DataList final : MusterdCommand {
             request,
             [&](const api::DataRequest& page) { return client.call(commands::data, page); });
         if (!reply)
-            return fail_data_request(context, reply.error());
+            return context.fail(reply.error());
         warn_of_stale_data(context, *reply);
         // Waiting cannot help with a member that has failed or left.
         const bool is_stale = std::any_of(

@@ -66,10 +66,6 @@ Result<std::string> missing_instances(Client& client, const ServiceCondition& co
     auto list = client.call(commands::services, {.name = condition.name.service,
                                                  .instance_tags = condition.instance_tags});
     if (list) {
-        if (auto result = api::check_filters_applied(list->instances, condition.instance_tags, {});
-            !result) {
-            return result.error();
-        }
         if (auto result = discount_reserves(client, list->instances); !result)
             return result.error();
         return condition.unmet(*list);

@@ -84,21 +84,14 @@ Escaping escaping_named(std::string_view name) {
 Result<api::DataReply> read_used_data(InstanceFeed& feed, const TemplateUses& uses, bool wait) {
     if (uses.data.empty())
         return api::DataReply();
-    Result<api::DataReply> reply = api::read_data_pages(
+    return api::read_data_pages(
         {.key = uses.data.size() == 1 ? *uses.data.begin() : "", .wait = wait},
         [&](const api::DataRequest& page) { return feed.call(commands::data, page); });
-    if (!reply && reply.error().code == ErrorCode::UnknownCommand)
-        return Error{"the template uses member data, which needs a newer musterd"};
-    return reply;
 }
 
 // An agent that is not ready returns an error, so that no key counts as absent.
 Result<api::KvListReply> read_used_settings(InstanceFeed& feed, const TemplateUses& uses) {
-    Result<api::KvListReply> reply =
-        uses.settings.empty() ? api::KvListReply() : feed.call(commands::kv_list);
-    if (!reply && reply.error().code == ErrorCode::UnknownCommand)
-        return Error{"the template uses shared settings, which need a newer musterd"};
-    return reply;
+    return uses.settings.empty() ? api::KvListReply() : feed.call(commands::kv_list);
 }
 
 struct AgentState {

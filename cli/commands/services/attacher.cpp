@@ -128,24 +128,7 @@ Result<void> Attacher::try_attach(Client& client, bool is_new) {
         return reply.error();
     attached_ = was_attached_ = true;
     log_.succeeded("attached " + label_of(request_));
-    if (const Result<void> result = check_description_applied(client); !result)
-        log_.failed(result.error().text);
     return {};
-}
-
-// An older agent ignores tags and meta. Serving without them is better than not serving.
-Result<void> Attacher::check_description_applied(Client& client) const {
-    if (request_.terms().description.empty())
-        return {};
-    const auto local = client.call(commands::services, {.name = request_.name, .local = true});
-    if (!local || local->instances.empty() ||
-        std::any_of(
-            local->instances.begin(), local->instances.end(),
-            [](const api::InstanceInfo& each) { return each.check && !each.check->all.empty(); })) {
-        return {};
-    }
-    return Error{"the agent is too old for --tag and --meta, so " + label_of(request_) +
-                 " has none until it is upgraded"};
 }
 
 bool Attacher::is_ready() {
@@ -163,7 +146,7 @@ bool Attacher::is_ready() {
 }
 
 void Attacher::announce_stop() {
-    // An older agent rejects the request. Closing the connection then detaches.
+    // If the request fails, closing the connection detaches the instance.
     if (attached_)
         (void)link_.exchange(commands::service_detach, {}, detach_timeout);
     disconnect();

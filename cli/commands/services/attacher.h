@@ -29,7 +29,6 @@ public:
 private:
     Result<void> try_attach(Client& client, bool is_new);
     bool is_ready();
-    Result<void> check_description_applied(Client& client) const;
     void disconnect();
     bool is_cancelled() const { return wait_for_input(cancel_fd_, Clock::now()); }
 

@@ -19,13 +19,6 @@ public:
     // Waits up to `max_wait` for the view to change, and returns the current list in any case.
     Result<api::ServicesReply> next(Clock::duration max_wait) {
         Result<api::ServicesReply> reply = read(max_wait);
-        if (reply) {
-            if (auto result = api::check_filters_applied(reply->instances, request_.instance_tags,
-                                                         request_.meta);
-                !result) {
-                reply = result.error();
-            }
-        }
         if (!reply) {
             reset(reply.error());
             return reply;

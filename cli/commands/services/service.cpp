@@ -146,19 +146,11 @@ struct DrainService final : Command {
     static bool is_switch(const std::string& word) { return word == "on" || word == "off"; }
 
     ExitStatus run(const Context& context) override {
-        // An older agent would ignore the limit. It is recognised by a command that it lacks.
-        if (request.time > Duration::zero() && member.name.empty()) {
-            const auto probe = context.request(commands::service_tags, {request.name, request.id});
-            if (!probe && probe.error().code == ErrorCode::UnknownCommand)
-                return context.fail("the agent is too old for --for");
-        }
         if (const auto reply = member.request(context, commands::service_drain, request); !reply) {
+            const bool lacks_name = words.size() == 1 && is_switch(words.front());
             return context.fail(
-                reply.error().code == ErrorCode::UnknownCommand
-                    ? "the agent cannot drain one instance (it is Serf or an older musterd)"
-                    : reply.error().text + (words.size() == 1 && is_switch(words.front())
-                                                ? "; add the service's name after " + words.front()
-                                                : ""));
+                reply.error().text +
+                (lacks_name ? "; add the service's name after " + words.front() : ""));
         }
         if (!context.json())
             return ExitStatus::Done;
@@ -184,8 +176,6 @@ struct TagService final : Command {
     }
     ExitStatus run(const Context& context) override {
         const auto reply = member.request(context, commands::service_tags, request);
-        if (!reply && reply.error().code == ErrorCode::UnknownCommand)
-            return context.fail("the agent is too old to change an instance's tags");
         return context.show(reply, [](const api::ServiceTagsReply& each) {
             std::string text;
             for (const Bytes& tag : each.instance_tags)

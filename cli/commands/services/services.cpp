@@ -60,21 +60,6 @@ void declare_instance_filters(FlagSet& flags, Request& request) {
                    "only instances with exactly this meta value; repeatable");
 }
 
-// Sends the request, and fails if an older agent has ignored a filter.
-template <class Request, class Reply>
-Result<Reply> request_instances(const Context& context, const api::Command<Request, Reply>& command,
-                                const Request& request, const MemberOption& member = {}) {
-    Result<Reply> reply = member.request(context, command, request);
-    if (!reply)
-        return reply;
-    if (auto result =
-            api::check_filters_applied(reply->instances, request.instance_tags, request.meta);
-        !result) {
-        return result.error();
-    }
-    return reply;
-}
-
 // Joins the items that fit in a table's cell, and counts the others.
 std::string short_list_cell(const std::vector<std::string>& items) {
     constexpr std::size_t max_cell_size = 48;
@@ -252,7 +237,7 @@ struct ListServices final : Command {
             return watch_services(context, {request, render_list, output});
         }
         const Result<api::ServicesReply> reply =
-            request_instances(context, commands::services, request, member);
+            member.request(context, commands::services, request);
         if (!reply)
             return context.fail(service_error_text(reply.error()));
         if (reply->instances.empty() && (request.name == "list" || request.name == "ls")) {
@@ -300,7 +285,7 @@ struct PickInstance final : Command {
     }
 
     ExitStatus run(const Context& context) override {
-        const Result<api::PickReply> reply = request_instances(context, commands::pick, request);
+        const Result<api::PickReply> reply = context.request(commands::pick, request);
         if (reply) {
             warn_of_omissions(context, *reply);
             return context.show(reply, to_text);

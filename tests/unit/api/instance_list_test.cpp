@@ -75,9 +75,3 @@ TEST_CASE("InstanceList: only answers that need a missing section wait, as in se
         }
     }
 }
-
-TEST_CASE("check_filters_applied: detects an agent that ignored a filter") {
-    CHECK(check_filters_applied({{.instance_tags = {"a", "b"}}}, {"b"}, {}));
-    CHECK_FALSE(check_filters_applied({InstanceInfo()}, {"b"}, {}));
-    CHECK_FALSE(check_filters_applied({InstanceInfo()}, {}, {{"k", "v"}}));
-}

@@ -151,15 +151,6 @@ Error still_loading_error(BytesView member) {
             ErrorCode::NotJoined};
 }
 
-Result<void> check_filters_applied(const std::vector<InstanceInfo>& instances,
-                                   const std::vector<Bytes>& instance_tags,
-                                   const format::TextMap& meta) {
-    for (const InstanceInfo& each : instances)
-        if (!matches_description(each, instance_tags, meta))
-            return Error{"the agent is too old to select by instance tags or meta: upgrade it"};
-    return {};
-}
-
 Result<void> PickRequest::validate() const {
     if (auto result = check_instance_name(name, {}); !result)
         return result;

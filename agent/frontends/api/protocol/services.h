@@ -132,11 +132,6 @@ Result<void> check_list_ready(const ServicesRequest& request, const ServicesRepl
 Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesRequest& request);
 // Returns the error for a request that must wait for the data of `member`.
 Error still_loading_error(BytesView member);
-// Returns an error if an instance does not match the filters. Clients must call this, because older
-// agents ignore them.
-Result<void> check_filters_applied(const std::vector<InstanceInfo>& instances,
-                                   const std::vector<Bytes>& instance_tags,
-                                   const format::TextMap& meta);
 
 inline constexpr std::uint64_t max_picks = 65535;
 
