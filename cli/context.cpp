@@ -38,7 +38,7 @@ bool is_unconfigured_service(const Target& target) {
 
 Result<void> require_musterd(const Client& client) {
     if (!client.extended())
-        return Error{"this command needs musterd, but the agent is a Serf agent"};
+        return Error{api::needs_musterd};
     return {};
 }
 

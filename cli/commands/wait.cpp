@@ -72,7 +72,7 @@ Result<std::string> missing_instances(Client& client, const ServiceCondition& co
     }
     if (list.error().code == ErrorCode::NotJoined)
         return std::string("the agent has not joined yet");
-    return Error{service_error_text(list.error()), list.error().code};
+    return list.error();
 }
 
 // Returns true if the agent's member list may differ from `list`. It asks only for the index,

@@ -9,9 +9,7 @@ namespace {
 
 struct ListJobsCommand final : Command {
     ExitStatus run(const Context& context) override {
-        const Result<api::JobsReply> reply = context.request(commands::jobs, {});
-        return reply ? context.show(reply, jobs_table)
-                     : context.fail(lock_error_text(reply.error(), commands::jobs));
+        return context.show(context.request(commands::jobs, {}), jobs_table);
     }
 };
 

@@ -85,8 +85,7 @@ struct ListLocks final : Command {
         const Result<api::LocksReply> reply = context.request(commands::locks, request);
         if (reply && reply->locks.empty() && (request.name == "list" || request.name == "ls"))
             context.warn("no lock is named '" + request.name + "'; use 'muster locks' to list all");
-        return reply ? context.show(reply, locks_table)
-                     : context.fail(lock_error_text(reply.error()));
+        return context.show(reply, locks_table);
     }
 };
 

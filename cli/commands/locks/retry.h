@@ -29,9 +29,9 @@ Result<api::LockReply> request_until_handled(const Context& context,
     for (;;) {
         auto outcome = link.exchange(command, request, api::lock_reply_timeout);
         if (!outcome && is_setup_error(outcome.error()))
-            return Error{lock_error_text(outcome.error())};
+            return outcome.error();
         if (outcome && outcome->error)
-            return Error{lock_error_text(*outcome->error, command)};
+            return *outcome->error;
         // An unlock or a removal that times out returns the token that it found. Send that token in
         // each retry, so that a retry cannot release a newer hold. Also keep it in the reply, so
         // that the command reports the release even if an earlier attempt performed it.

@@ -29,7 +29,7 @@ struct RevokeCommand final : Command {
         const Result<api::LocksReply> listing = context.request(commands::locks, {name});
         const Result<api::LockHolder> holder = listing ? only_holder(*listing) : listing.error();
         if (!holder)
-            return context.fail(lock_error_text(holder.error()));
+            return context.fail(holder.error());
         const Result<api::LockReply> reply = revoke_until_gone(context, holder->token);
         if (!reply)
             return context.fail(reply.error());

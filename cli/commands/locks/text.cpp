@@ -10,12 +10,6 @@
 
 namespace muster::cli {
 
-std::string lock_error_text(const Error& error, const api::CommandInfo& command) {
-    if (error.code == ErrorCode::UnknownCommand)
-        return "this agent does not support " + std::string(command.name) + ": upgrade musterd";
-    return error.text;
-}
-
 std::string locks_table(const api::LocksReply& reply) {
     const auto age_text = [](const std::optional<Duration>& age) {
         return age ? coarse_duration(age->count()) : "-";

@@ -7,10 +7,6 @@
 
 namespace muster::cli {
 
-// Returns the text to print for the error of a lock request.
-std::string lock_error_text(const Error& error,
-                            const api::CommandInfo& command = api::commands::locks);
-
 // Returns the table of `muster locks`, with one row for each holder and waiter.
 std::string locks_table(const api::LocksReply& reply);
 

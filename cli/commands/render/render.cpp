@@ -175,8 +175,7 @@ public:
         };
         const Result<WatchedOutput> result =
             template_.uses().settings.empty() ? render() : retry_until_ready(context, render);
-        return result ? output_.emit(context, result->content)
-                      : context.fail(service_error_text(result.error()));
+        return result ? output_.emit(context, result->content) : context.fail(result.error().text);
     }
 
 private:

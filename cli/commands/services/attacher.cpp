@@ -95,8 +95,8 @@ void Attacher::run_until_cancelled() {
         const Result<void> result = link_.request(
             [this, is_new = !link_.is_connected()](Client& to) { return try_attach(to, is_new); });
         if (!result && !is_cancelled()) {
-            log_.failed("cannot attach " + label_of(request_) + ": " +
-                        service_error_text(result.error()) + "; retrying");
+            log_.failed("cannot attach " + label_of(request_) + ": " + result.error().text +
+                        "; retrying");
         }
         // An agent that is exiting or starting causes a few errors of any kind.
         failures_ = !result && result.error().code != ErrorCode::NoAgent ? failures_ + 1 : 0;

@@ -8,13 +8,6 @@
 
 namespace muster::cli {
 
-// Returns the text to print for the error of a service request.
-inline std::string service_error_text(const Error& error) {
-    if (error.code == ErrorCode::UnknownCommand)
-        return "the agent does not support services (it is Serf or an older musterd)";
-    return error.text;
-}
-
 // Returns true if the error shows that the command is set up wrongly, so waiting will not help.
 inline bool is_setup_error(const Error& error) {
     return error.code == ErrorCode::SocketForbidden || error.code == ErrorCode::AuthRequired ||

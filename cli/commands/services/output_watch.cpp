@@ -107,8 +107,8 @@ ExitStatus OutputWatch::run(const NextOutput& next) {
             break;
         if (!reply) {
             if (!has_read && is_setup_error(reply.error()))
-                return context_.fail(service_error_text(reply.error()));
-            agent_log_.failed(service_error_text(reply.error()) + "; retrying");
+                return context_.fail(reply.error().text);
+            agent_log_.failed(reply.error().text + "; retrying");
         } else {
             agent_log_.succeeded("the agent is available");
             note_doubt(reply->is_in_doubt);

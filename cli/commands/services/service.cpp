@@ -100,7 +100,7 @@ struct ReportService final : Command {
     }
     ExitStatus run(const Context& context) override {
         if (const auto reply = context.request(commands::service_report, request); !reply)
-            return context.fail(service_error_text(reply.error()));
+            return context.fail(reply.error().text);
         if (!context.json())
             return ExitStatus::Done;
         return context.print(api::json_object(

@@ -163,7 +163,7 @@ ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& 
                        const Readiness& readiness, const std::vector<std::string>& command,
                        std::optional<Duration> linger, const process::ChildPolicy& children) {
     if (auto result = check_attachable(context, request); !result)
-        return context.fail(service_error_text(result.error()));
+        return context.fail(result.error().text);
     const Result<RunExit> result =
         ServiceGuard(context).run(request, readiness, command, linger, children);
     return report_exit(context, result);

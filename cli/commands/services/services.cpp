@@ -239,7 +239,7 @@ struct ListServices final : Command {
         const Result<api::ServicesReply> reply =
             member.request(context, commands::services, request);
         if (!reply)
-            return context.fail(service_error_text(reply.error()));
+            return context.fail(reply.error().text);
         if (reply->instances.empty() && (request.name == "list" || request.name == "ls")) {
             context.warn("found no service named '" + request.name +
                          "'; use 'muster services' to list all");
@@ -290,7 +290,7 @@ struct PickInstance final : Command {
             warn_of_omissions(context, *reply);
             return context.show(reply, to_text);
         }
-        context.warn(service_error_text(reply.error()));
+        context.warn(reply.error().text);
         if (reply.error().code != ErrorCode::NoInstance)
             return ExitStatus::Error;
         // The other fields of the reply are not known after an error.

@@ -118,8 +118,10 @@ Result<Client::Message> Client::await_reply(const CommandInfo& command, Deadline
         if (!header)
             return header.error();
         const bool is_reply = header->seq == seq_;
-        const std::optional<Error> error = header->to_error();
+        std::optional<Error> error = header->to_error();
         const ErrorCode code = error ? error->code : ErrorCode::Other;
+        if (code == ErrorCode::UnknownCommand && !extended_)
+            error = Error{needs_musterd, code};
         // These are the only two errors that no body follows.
         if (is_reply && code == ErrorCode::AuthRequired)
             return Error{"the agent requires a token (see --rpc-auth)", code};

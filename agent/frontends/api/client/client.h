@@ -32,6 +32,10 @@ struct Target {
     Deadline overall_deadline = {};  // limits all requests together
 };
 
+// The error of a command that only musterd has.
+inline constexpr const char* needs_musterd =
+    "this command needs musterd, but the agent is a Serf agent";
+
 // How long to wait for the rest of a record once its first bytes have arrived.
 inline constexpr auto partial_record_timeout = std::chrono::milliseconds(100);
 

@@ -75,8 +75,6 @@ Result<locks::Reply> exchange_lock(Client& client, const locks::Request& request
         return outcome.error();
     if (!outcome->error)
         return to_holder_reply(outcome->reply);
-    if (outcome->error->code == ErrorCode::UnknownCommand)
-        return lock_refusal("this agent does not support locks: upgrade musterd");
     return lock_refusal(outcome->error->text);
 }
 
