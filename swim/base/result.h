@@ -30,7 +30,6 @@ enum class ErrorCode : std::uint8_t {
     AlreadyAttached,    // another connection is attached to the instance
     NoVoters,           // locks need voters, and the cluster has none
     NoLeader,           // no leader responded in time
-    LocksUnsupported,   // the leader runs a version without locks
     LockLimit,          // there is no room for another lock entry, kept hold or job
     RequestTooLarge,    // the request was not sent, because the agent would close the connection
     SeedDeclined,       // this agent takes the seed for a member of another cluster

@@ -26,7 +26,6 @@ struct LeaderConfirmation {
     std::uint64_t query_seq = 0;
     Term term = 0;
     Bytes leader = {};
-    bool locks = false;  // the leader serves locks (agent/features/locks)
 };
 
 // What a node has learned about one cluster and its leader from that cluster's voters.

@@ -87,10 +87,8 @@ void Holder::on_reply(TimePoint now, const Reply& reply) {
             }
             return;
         case State::Unavailable:
-            if (!has_lease() &&
-                (reply.reason == Reason::NoVoters || reply.reason == Reason::OldVoters)) {
+            if (!has_lease() && reply.reason == Reason::NoVoters)
                 phase_ = Phase::Failed;
-            }
             return;
         case State::Refused:
             // A refusal does not end a lease, and the next renewal may succeed.

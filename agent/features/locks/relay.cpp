@@ -54,9 +54,6 @@ std::string error_text(const Body& request, const Response& response) {
     switch (response.reason) {
         case Reason::Revoked:
             return "an operator revoked it";
-        case Reason::OldVoters:
-            return "the leader runs a version of musterd that lacks this request: upgrade musterd "
-                   "on all voters (see `muster voters list`)";
         case Reason::Commit:
             return "the voters have not stored the change yet: try again, and run `muster doctor` "
                    "on the leader if this persists";
@@ -102,18 +99,13 @@ void Relay::submit(TimePoint now, RequestId id, const Request& request) {
             else if constexpr (std::is_same_v<T, List>)
                 pending.body = ListPage{each.name, {}};
             else if constexpr (std::is_same_v<T, ListJobs>)
-                pending.next = JobsPage{};
-            else if constexpr (std::is_same_v<T, Revoke> || std::is_same_v<T, RemoveJob>)
-                pending.next = each;
+                pending.body = JobsPage{};
             else
                 pending.body = each;
         },
         request);
     if (const auto* release = std::get_if<Release>(&request))
         remember(now, *release);
-    // An older leader would ignore these requests. Any listing shows whether this one knows them.
-    if (pending.next)
-        pending.body = ListPage{"-", {}};
     pending.deadline = now + timeout_of(pending.body);
     if (std::holds_alternative<Cancel>(request))
         finish(pending, {State::Released});
@@ -212,8 +204,6 @@ void Relay::on_response(TimePoint now, std::uint64_t seq, const Response& respon
     pending_.erase(found);
     if (advance(now, pending, response))
         start(now, std::move(pending));
-    else if (pending.next)
-        finish(pending, {State::Unavailable, Reason::OldVoters});
     else
         finish(pending, response);
 }
@@ -241,11 +231,6 @@ bool Relay::withhold(TimePoint now, Pending& pending, const Response& response) 
 
 // Handles the requests that take several steps. Returns true if `pending` now has the next one.
 bool Relay::advance(TimePoint now, Pending& pending, const Response& response) const {
-    if (pending.next) {
-        if (response.manages)
-            pending.body = *std::exchange(pending.next, std::nullopt);
-        return response.manages;
-    }
     Token* token = looked_up_token(pending.body);
     if (token != nullptr && *token == 0 && response.state == State::Kept) {
         *token = response.token;
@@ -292,7 +277,7 @@ void Relay::time_out(Pending& pending) {
         const bool committing = pending.last && searching_since_ == never;
         // The client repeats the request with this token, so that it cannot end a later hold or
         // claim.
-        const Token* token = looked_up_token(pending.next ? *pending.next : pending.body);
+        const Token* token = looked_up_token(pending.body);
         finish(pending, {.state = State::Unavailable,
                          .reason = committing ? Reason::Commit : Reason::NoLeader,
                          .token = token != nullptr ? *token : 0});

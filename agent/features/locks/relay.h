@@ -60,8 +60,6 @@ private:
         std::optional<Response> last = {};  // an answer that is withheld from the client
         std::vector<Entry> entries = {};    // the pages of a listing so far
         std::vector<JobEntry> jobs = {};
-        std::optional<Body> next =
-            {};                  // the request, while `body` asks whether the leader knows it
         bool prompted = false;   // by a Turn
         bool is_repeat = false;  // of a release; no client waits for it
     };

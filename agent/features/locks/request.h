@@ -165,11 +165,11 @@ enum class Reason : std::uint8_t {
     Full,    // all slots are held or are due to earlier waiters
     Grace,   // a new leader is waiting for the holders of its predecessor
     Commit,  // the voters are storing a change; also given with Unavailable
-    // Unavailable. A holder keeps trying in all cases. Others should give up on the first two.
-    NoVoters,   // the cluster has no voters, or this agent's election is off
-    OldVoters,  // the leader runs a version without locks, or without this request
-    NoLeader,   // there is no leader, or it does not respond
-    Busy,       // max_pending
+    // Unavailable. A holder keeps trying in all cases. Others should give up on the first.
+    NoVoters,  // the cluster has no voters, or this agent's election is off
+    Reserved,  // unused; it keeps the numbers of the later reasons, which are on the wire
+    NoLeader,  // there is no leader, or it does not respond
+    Busy,      // max_pending
     // Refused:
     Invalid,      // see validate()
     TableFull,    // max_entries
@@ -188,7 +188,7 @@ inline const char* to_string(State state) {
                              "released", "listed", "claimed", "taken"});
 }
 inline const char* to_string(Reason reason) {
-    return enum_name(reason, {"", "full", "grace", "commit", "no-voters", "old-voters", "no-leader",
+    return enum_name(reason, {"", "full", "grace", "commit", "no-voters", "reserved", "no-leader",
                               "busy", "invalid", "table-full", "too-many-kept", "too-many-jobs",
                               "record-full", "clock", "revoked"});
 }

@@ -87,12 +87,10 @@ TEST_CASE_METHOD(LockClient, "lock-hold: only a failure that needs an operator i
     script(locks::State::Unavailable, NoLeader);
     CHECK_THAT(call("lock-hold", first), unavailable);
     CHECK_THAT(call("locks", R"("Name":"")"), Contains(R"("Code":"no-leader")"));
-    for (const auto& [reason, code] :
-         {std::pair(NoVoters, "no-voters"), std::pair(OldVoters, "locks-unsupported")}) {
-        script(locks::State::Unavailable, reason);
-        CHECK_THAT(call("lock-hold", first), Contains(code) && Contains(R"("Error":"what to do")"));
-        CHECK_THAT(call("lock-hold", renewal), unavailable);
-    }
+    script(locks::State::Unavailable, NoVoters);
+    CHECK_THAT(call("lock-hold", first),
+               Contains("no-voters") && Contains(R"("Error":"what to do")"));
+    CHECK_THAT(call("lock-hold", renewal), unavailable);
     script(locks::State::Refused, TableFull);
     CHECK_THAT(call("lock-hold", first), Contains(R"("Code":"lock-limit")"));
 }

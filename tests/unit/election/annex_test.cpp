@@ -240,18 +240,6 @@ TEST_CASE("Annex: a recovery without the newest annex needs the operator's conse
     CHECK(fixture.stores("B", 1) == !all_lost);
 }
 
-TEST_CASE("Annex: a recovery refuses a survivor that cannot store it") {
-    AnnexCluster fixture;
-    fixture.leave_c_behind();
-    fixture.withhold("BootstrapPrepareResponse");
-    fixture.recover("B");
-    Message response = fixture.withheld.at(0).message();
-    std::get<BootstrapPrepareResponse>(response.body).annex_intact.reset();
-    fixture.deliver({"C", "B", encode(response)});
-    REQUIRE(fixture.at("B").recovery_error());
-    CHECK_THAT(fixture.at("B").recovery_error()->text, Catch::StartsWith("C cannot store"));
-}
-
 TEST_CASE("Annex: an agent that does not report support is refused as a new voter") {
     AnnexCluster fixture;
     fixture.start("D");

@@ -230,8 +230,8 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: locks are filtered from one shared list
 
 TEST_CASE_METHOD(RoutesFixture,
                  "Routes: locks are empty without voters, and 503 without a leader") {
-    const auto [code, status] = GENERATE(table<const char*, int>(
-        {{"no-voters", 200}, {"locks-unsupported", 200}, {"no-leader", unavailable}}));
+    const auto [code, status] =
+        GENERATE(table<const char*, int>({{"no-voters", 200}, {"no-leader", unavailable}}));
     get("/v1/locks");
     receive<api::LocksRequest>(Locks, "locks");
     reply(Locks, {.error = "why", .code = code}, api::encode(api::NoBody{}));

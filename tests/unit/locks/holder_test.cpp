@@ -84,7 +84,6 @@ TEST_CASE("Holder: a lease ends for good when it runs out, is lost or is replace
 
 TEST_CASE("Holder: a permanent failure ends an acquisition, but not a lease") {
     const Reply failure = GENERATE(reply(State::Unavailable, Reason::NoVoters),
-                                   reply(State::Unavailable, Reason::OldVoters),
                                    reply(State::Refused, Reason::TableFull));
     Holder newcomer({.name = "x"}, 1);
     round_trip(newcomer, t0, failure);

@@ -114,22 +114,4 @@ TEST_CASE("Node: a failed lock request says whether the voters or the leader are
         nodes.world.kill(nodes.elect());
         CHECK(nodes.ask(nodes.worker, Hold{"x", 1}).reason == Reason::NoLeader);
     }
-    SECTION("a leader without locks") {
-        LockCluster nodes(1);
-        // Rewrites the key in each LeaderResponse, which the recipient then skips.
-        nodes.world.filter([&nodes](const sim::SentDatagram& datagram) {
-            Bytes packet(datagram.packet);
-            const std::size_t key = packet.find("\xa5locks");
-            const std::size_t start = packet.find("\x08\x4d\x01\x10");
-            if (key == Bytes::npos || start == Bytes::npos)
-                return false;
-            packet[key + 1] = 'x';
-            nodes.world.after(1ms, [&nodes, message = packet.substr(start)] {
-                nodes.world.inject(nodes.worker, nodes.world.endpoint(0), message);
-            });
-            return true;
-        });
-        nodes.world.run_for(10s);
-        CHECK(nodes.ask(nodes.worker, Hold{"x", 1}).reason == Reason::OldVoters);
-    }
 }

@@ -96,13 +96,13 @@ TEST_CASE_METHOD(RelayFixture, "Relay: invalid, cancelled and excess requests en
     CHECK(replies.size() == 4);
 }
 
-TEST_CASE_METHOD(RelayFixture, "Relay: a request that the leader lacks asks for an upgrade") {
+TEST_CASE_METHOD(RelayFixture, "Relay: an operator's request takes one round trip") {
     relay.submit(now, 1,
                  GENERATE(Request(Revoke{"x", 1}), Request(ListJobs{}), Request(RemoveJob{"x"})));
-    respond({State::Listed});
+    CHECK_FALSE(std::holds_alternative<ListPage>(out.at(0).body));
+    respond({State::Released});
     CHECK(out.size() == 1);
-    CHECK(replies.at(0).reason == Reason::OldVoters);
-    CHECK_THAT(replies.at(0).error, Catch::Contains("upgrade"));
+    CHECK(replies.at(0).state == State::Released);
 }
 
 // Run it with --success to see the figures.

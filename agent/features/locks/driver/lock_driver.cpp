@@ -51,12 +51,13 @@ std::string annex_advice(TimePoint now, const election::Election& state, locks::
                " is down, so start or replace it";
     }
     return "voter " + voter->name +
-           " cannot store the annex, so upgrade its musterd or restart it with 2 MiB of free disk "
+           " cannot store the annex, so restart its musterd with 2 MiB of free disk "
            "space";
 }
 
-// Versions without the annex have no mirrors either, and the oldest counts each probe as malformed.
-bool is_probe_of_older_voter(const locks::Outgoing& message, const election::Election& state) {
+// A voter that cannot store the annex is not asked to mirror the table.
+bool is_probe_of_voter_without_annex(const locks::Outgoing& message,
+                                     const election::Election& state) {
     const auto* request = std::get_if<locks::TableRequest>(&message.body);
     if (request == nullptr || request->term != locks::probe_term || !state.lease())
         return false;
@@ -285,7 +286,7 @@ void LockDriver::extend_record(TimePoint now, Effects& effects) {
 void LockDriver::deliver(TimePoint now, Effects& effects) {
     while (!outgoing_.empty()) {
         for (locks::Outgoing& message : std::exchange(outgoing_, {})) {
-            if (server_ && is_probe_of_older_voter(message, *election_.election()))
+            if (server_ && is_probe_of_voter_without_annex(message, *election_.election()))
                 continue;
             if (auto* response = std::get_if<locks::Response>(&message.body);
                 server_ && election_.election()->lease() && response != nullptr &&
@@ -380,7 +381,7 @@ locks::Mirror& LockDriver::mirror(TimePoint now) {
 
 // ---- as a relay ----
 
-// Requests go only to a leader that has said that it serves locks.
+// Requests go only to a leader that has itself confirmed its term.
 void LockDriver::update_route(TimePoint now) {
     const election::Election* state = election_.election();
     if (state == nullptr)
@@ -393,10 +394,7 @@ void LockDriver::update_route(TimePoint now) {
         relay_->set_leader(now, name_, server_->term());
         return;
     }
-    if (confirmed.locks)
-        relay_->set_leader(now, confirmed.leader, confirmed.term);
-    else
-        relay_->set_leader(now, {}, 0);
+    relay_->set_leader(now, confirmed.leader, confirmed.term);
     relay_->on_term(now, state->newest_term());
 }
 
@@ -406,14 +404,8 @@ void LockDriver::explain_no_leader(TimePoint now, locks::Reply& reply) const {
         return;
     }
     const election::LeaderStatus status = election_.leader(now);
-    const election::LeaderConfirmation& confirmed = election_.election()->confirmed();
     if (!status.leader) {
         reply.error = "there is no leader: " + status.reason;
-    } else if (!status.self && status.term == confirmed.term && !confirmed.locks) {
-        reply.reason = locks::Reason::OldVoters;
-        reply.error = "the leader " + *status.leader +
-                      " runs a version of musterd without locks and jobs: upgrade musterd on all "
-                      "voters (see `muster voters list`)";
     } else {
         reply.error = "the leader " + *status.leader +
                       " does not respond (this agent must be able to reach it over UDP)";

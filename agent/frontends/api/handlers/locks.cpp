@@ -19,8 +19,6 @@ Error lock_error(const locks::Reply& reply) {
     switch (reply.reason) {
         case NoVoters:
             return {reply.error, ErrorCode::NoVoters};
-        case OldVoters:
-            return {reply.error, ErrorCode::LocksUnsupported};
         case TableFull:
         case TooManyKept:
         case TooManyJobs:
@@ -33,8 +31,7 @@ Error lock_error(const locks::Reply& reply) {
 }
 
 void answer_lock_call(const LockCall& call, const locks::Reply& reply, bool is_holder) {
-    const bool needs_operator =
-        reply.reason == locks::Reason::NoVoters || reply.reason == locks::Reason::OldVoters;
+    const bool needs_operator = reply.reason == locks::Reason::NoVoters;
     if (reply.state == locks::State::Refused || (needs_operator && !is_holder))
         return call.fail(lock_error(reply));
     const auto cluster_id = static_cast<std::uint64_t>(reply.cluster);

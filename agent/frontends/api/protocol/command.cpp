@@ -17,7 +17,6 @@ constexpr std::pair<ErrorCode, std::string_view> code_names[] = {
     {ErrorCode::AlreadyAttached, "already-attached"},
     {ErrorCode::NoVoters, "no-voters"},
     {ErrorCode::NoLeader, "no-leader"},
-    {ErrorCode::LocksUnsupported, "locks-unsupported"},
     {ErrorCode::LockLimit, "lock-limit"},
 };
 

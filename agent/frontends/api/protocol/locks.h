@@ -5,11 +5,10 @@
 // state `unavailable`, and the client repeats the request. An error means that repeating it is
 // pointless until an operator acts, and its text says what to do. These errors have a code:
 //
-//     ErrorCode::NoVoters          "no-voters"          the cluster has no voters
-//     ErrorCode::LocksUnsupported  "locks-unsupported"  the leader's version has no locks
-//     ErrorCode::LockLimit         "lock-limit"         no room for another entry, kept hold or job
+//     ErrorCode::NoVoters   "no-voters"   the cluster has no voters
+//     ErrorCode::LockLimit  "lock-limit"  no room for another entry, kept hold or job
 //
-// A request with a token gets `unavailable` instead of the first two, so that a holder keeps trying
+// A request with a token gets `unavailable` instead of the first, so that a holder keeps trying
 // until its lease ends.
 //
 // IDs, places and tokens do not fit a JSON number, so they are sent as decimal strings. Requests

@@ -12,7 +12,7 @@ constexpr Duration jobs_ttl = std::chrono::seconds(5);
 
 // A cluster that cannot have locks has none, so the list is empty and says why.
 Response locks_failure_response(const Error& error, std::string_view list) {
-    if (error.code != ErrorCode::NoVoters && error.code != ErrorCode::LocksUnsupported)
+    if (error.code != ErrorCode::NoVoters)
         return error_response(unavailable, error.text);
     return make_response(api::json_object([&](format::JsonEncoder& json) {
         api::json_field(json, list, std::vector<api::LockInfo>());
