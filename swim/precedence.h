@@ -21,8 +21,8 @@ namespace muster::swim {
 // real incarnation is higher, which has two uses:
 //
 // - A new entry starts here, so that the first alive update about the member overrides it.
-// - A relay that has no entry for a suspect confirms the suspicion at this incarnation. Serf and
-//   older agents ignore that report as stale (docs/internals/detection.md, S27).
+// - A relay that has no entry for a suspect confirms the suspicion at this incarnation. Serf
+//   ignores that report as stale (docs/internals/detection.md, S27).
 inline constexpr std::uint32_t unknown_incarnation = 0;
 
 enum class UpdateKind : std::uint8_t { Alive, Suspect, Dead };  // Dead includes "left"

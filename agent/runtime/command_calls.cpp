@@ -14,7 +14,7 @@ Bytes encode_commands(const std::vector<Bytes>& names) {
     return Bytes(commands_prefix) + history::encode_names(names);
 }
 
-// An older agent answers with an error, which names no command.
+// The body of a failed call names no command.
 std::vector<Bytes> decode_commands(BytesView body) {
     return body.starts_with(commands_prefix)
                ? history::decode_names(body.substr(commands_prefix.size()))

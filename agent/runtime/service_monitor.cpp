@@ -291,7 +291,7 @@ void ServiceMonitor::run(TimePoint now, const LocalInstances::Run& check) {
 bool ServiceMonitor::is_offered_elsewhere(BytesView service, const cluster::Tags& required) const {
     std::vector<MemberView> members;
     driver_.node().members(members);
-    // An extra instance cannot stand in for one with a tag, which rings and older agents need.
+    // An extra instance cannot stand in for one with a tag, which rings and picks by key need.
     const std::vector<services::ServiceTag> tagged =
         driver_.node().feature<Publication>().announcer().wanted().tagged();
     const bool has_tag = std::any_of(tagged.begin(), tagged.end(), [service](const auto& tag) {

@@ -543,11 +543,10 @@ void add_leader_commands(CommandTable& table) {
                                   "The annex has room for 1,000 jobs, with their names, and 256 "
                                   "kept holds. While all voters are up, the leader enables it when "
                                   "it needs the room, unless you have disabled it."});
-    table.add<VotersAnnex, false>(
-        {"voters disable-annex", topic, "Prepare the voters for a downgrade",
-         "voters disable-annex",
-         "Moves the jobs and kept holds back to the voters' record, where older versions can read "
-         "them. At most 32 jobs and 8 kept holds fit."});
+    table.add<VotersAnnex, false>({"voters disable-annex", topic, "Stop using the voters' annex",
+                                   "voters disable-annex",
+                                   "Moves the jobs and kept holds back to the voters' record. "
+                                   "At most 32 jobs and 8 kept holds fit."});
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",

@@ -12,8 +12,7 @@ namespace muster::election {
 namespace {
 
 constexpr unsigned slot_version = 1;
-// The version of a slot whose record has an annex. Agents that cannot read one refuse it
-// (docs/internals/election.md, F27).
+// The version of a slot whose record has an annex (docs/internals/election.md, F27).
 constexpr unsigned annex_slot_version = 2;
 constexpr BytesView magic = "muster-election\x01";
 constexpr std::size_t counter_at = 16;

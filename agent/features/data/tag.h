@@ -1,6 +1,6 @@
 // The tag `muster.data` announces a member's document (docs/internals/data.md, "Wire format").
 //
-// Released versions let users set a tag of this name. It therefore counts only on a musterd, and
+// A user of Serf can set a tag of this name. It therefore counts only on a musterd, and
 // only if its checksum, which covers the member's name, is right. Pure.
 #pragma once
 

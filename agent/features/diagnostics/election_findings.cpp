@@ -110,10 +110,9 @@ void check_priorities(const ElectionFacts& facts, Report& out) {
         names.push_back("and " + std::to_string(facts.without_priority.size() - max_named) +
                         " more");
     }
-    out.notes.push_back(
-        "election.priority has no effect, because these members announce none: " +
-        format::join(names) +
-        " (set it there and restart musterd; if it is set, upgrade musterd or shorten its tags)");
+    out.notes.push_back("election.priority has no effect, because these members announce none: " +
+                        format::join(names) +
+                        " (set it there and restart musterd; if it is set, shorten its tags)");
 }
 
 void check_voter_clusters(const ElectionFacts& facts, Report& out) {

@@ -8,7 +8,7 @@ namespace {
 
 // The `number_before` of a leave or service-down whose member was only forgotten. These kinds have
 // no other use for that column. A new column or kind would change the journal's format and the
-// API's records, while older versions and clients read this row as an ordinary leave.
+// API's records, whereas a reader that ignores the mark sees an ordinary leave.
 constexpr std::uint64_t forgotten_mark = 1;
 
 // The leave has the recorded address and tags, because those are what a hook has to remove.

@@ -59,8 +59,8 @@ constexpr std::size_t longest_row = 40 + max_name_size + election::max_name;
 static_assert(longest_row <= election::max_row_size &&
               (max_jobs + max_kept) * (longest_row + 1) < election::max_annex_size);
 
-// The value of "J" is a list of [name] or [name, member, claimant]. Older leaders pass it on but do
-// not update it, so a member counts only for its own claim.
+// The value of "J" is a list of [name] or [name, member, claimant]. A stored label can be older
+// than the job's claim, so a member counts only for its own claim.
 struct JobLabel {
     Bytes name;
     Bytes member = {};

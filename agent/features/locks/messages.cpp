@@ -76,8 +76,8 @@ static bool decode_value(swim::MsgpackReader& reader, Epoch& value) {
     return decode_tuple(reader, value.cluster, value.term, value.index);
 }
 
-// What older versions do not know about an entry. They reject longer tuples, so the details are
-// sent in a list of their own.
+// The rest of an entry. Its tuple has a fixed length, so the details are sent in a list of their
+// own.
 struct EntryDetails {
     bool has_age = false;
     std::uint64_t age_ms = 0;
@@ -144,12 +144,11 @@ void describe_entries(election::FieldReader& field, std::vector<T>& entries) {
     }
 }
 
-// Older versions drop a response whose "reason" is beyond Clock, so later reasons have their own
-// key.
+// The key "reason" has the reasons up to Clock, and the key "cause" has the later ones.
 void describe_reason(election::FieldWriter& field, Reason reason) {
-    const bool is_newer = reason > Reason::Clock;
-    field("reason", is_newer ? Reason::None : reason);
-    if (is_newer)
+    const bool is_cause = reason > Reason::Clock;
+    field("reason", is_cause ? Reason::None : reason);
+    if (is_cause)
         field("cause", reason);
 }
 

@@ -107,8 +107,7 @@ struct TableRequest {
     std::uint32_t index = 0;
 };
 
-// A TableRequest for this term asks for a MirrorAck. Versions without mirrors ignore it, whereas
-// they would count a new kind of message as malformed.
+// A TableRequest for this term asks for a MirrorAck.
 inline constexpr election::Term probe_term = 0;
 
 // One period in which a leader mirrors its table.

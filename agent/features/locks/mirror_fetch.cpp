@@ -24,7 +24,7 @@ std::size_t mirrors_needed(std::size_t voters) {
     return (voters + 1) / 2;
 }
 
-// Leaders without mirrors pass a mark on (M6), and so does a change of the voters (M5).
+// A mark that a leader (M6) or a change of the voters (M5) has only passed on is void.
 std::optional<Epoch> inherited_epoch(const election::Record& record,
                                      election::Term inherited_term) {
     const std::optional<Mark> mark = read_extension(record).extension.mark;

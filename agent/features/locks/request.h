@@ -42,7 +42,7 @@ inline constexpr std::uint64_t max_period_s = std::uint64_t{366} * 24 * 3600;
 inline constexpr std::uint64_t max_clock_skew_s = 30;
 
 // The agent waits this long for the leader. For a renewal or on a slow link it waits longer, but
-// must reply within the 3 s that released clients allow.
+// must reply within the 3 s that clients allow.
 inline constexpr Duration request_timeout = std::chrono::seconds(1);
 inline constexpr Duration max_request_timeout = std::chrono::milliseconds(2750);
 // A renewal may use a quarter of its lease, because a queue can fill before any probe has shown it.

@@ -9,7 +9,7 @@
 
 namespace muster::services {
 
-// Older agents reject a member's whole section if it has the port 0.
+// Stands for "no port". A member's section is invalid if it has the port 0.
 inline constexpr std::uint16_t placeholder_port = 1;
 
 // Returns the address of an instance whose host name has never resolved. It is the dummy address of

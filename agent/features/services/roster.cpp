@@ -109,7 +109,7 @@ const char* advice_on_room(const Room& room) {
     return room.extra_instances
                ? "; instances keep their tags until you run `muster leave` and start the agent "
                  "again"
-               : "; `extra_instances = true` allows more instances, which older agents do not see, "
+               : "; `extra_instances = true` allows more instances, "
                  "and frees their room after `muster leave` and a start";
 }
 

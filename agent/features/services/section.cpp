@@ -51,7 +51,7 @@ std::optional<ForeignNames> scan_description(BytesView encoded, OnTag on_tag, On
                           reader.read_string(names.host);
     if (!is_whole)
         return std::nullopt;
-    // Older versions accept any further elements, so malformed ones are ignored here too.
+    // The further elements are optional, and malformed ones are ignored.
     if (ForeignNames all = names;
         fields >= placeholder_fields &&
         reader.read_uint(all.listed_weight, cluster::max_service_weight) &&

@@ -1,6 +1,5 @@
 // ExtraRows stores each member's extra instances as the journal last saw them, so that their events
-// alternate across restarts. The table is created on first use, outside the versioned schema, so
-// older releases still open the journal.
+// alternate across restarts. The table is created on first use, outside the versioned schema.
 #pragma once
 
 #include <optional>

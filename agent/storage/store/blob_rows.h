@@ -1,5 +1,5 @@
 // The tables of state.db that hold Snapshot::roster and Snapshot::seeds. They are outside the
-// versioned schema, so older releases still open the file. A row is ignored after one has run.
+// versioned schema. A row is ignored if a release that lacks the table has written the file since.
 #pragma once
 
 #include "agent/core/node/snapshot.h"

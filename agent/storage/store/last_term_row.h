@@ -1,5 +1,5 @@
 // The table `last_term` of state.db, which stores Snapshot::last_term. It is created on first use,
-// and older versions ignore it.
+// outside the schema's version.
 #pragma once
 
 #include "agent/core/node/snapshot.h"

@@ -1,5 +1,5 @@
 // The table `majority` of state.db, which stores Snapshot::failures_settled_before. It is created
-// on first use, and older versions ignore it.
+// on first use, outside the schema's version.
 #pragma once
 
 #include <cstdint>

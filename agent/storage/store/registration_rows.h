@@ -1,5 +1,5 @@
 // The table `registrations` of state.db, which stores Snapshot::registrations. It is created on
-// first use, and older versions ignore it.
+// first use, outside the schema's version.
 #pragma once
 
 #include "agent/core/node/snapshot.h"

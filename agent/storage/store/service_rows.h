@@ -1,8 +1,8 @@
 // The tables `service_state` and `service_checks` of state.db, which hold Snapshot::checks and
 // Snapshot::service_counter.
 //
-// They are not part of the schema version, so older versions can still open the file. Those ignore
-// the tables but raise the incarnation, which invalidates the rows.
+// They are not part of the schema version. A release that lacks the tables leaves stale rows, but
+// raises the incarnation, which invalidates them.
 #pragma once
 
 #include "agent/core/node/snapshot.h"

@@ -1,7 +1,7 @@
 // FailureReporter tells the agent while the command of a watch is failing, so that `muster doctor`
 // can show it.
 //
-// It has its own thread and connections, so an agent that is slow, absent or too old cannot affect
+// It has its own thread and connections, so an agent that is slow or absent cannot affect
 // a delivery. Errors are ignored, because the watch logs each failure itself.
 //
 // Thread safety: call all methods from one thread. Block the termination signals first, so that the

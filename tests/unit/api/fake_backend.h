@@ -39,7 +39,7 @@ struct FakeHosts final : HostBackend {
     HostsReply reply;
 };
 
-// Answers with `replies`. Other members are older agents.
+// Answers with `replies`. Other members cannot answer.
 struct FakeRemote final : RemoteBackend {
     void forward(const ForwardRequest& request, Done done) override {
         requests.push_back(request);

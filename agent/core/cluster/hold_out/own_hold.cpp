@@ -36,8 +36,8 @@ bool OwnHoldTracker::update(TimePoint now, BytesView self, const Members& member
         next.reason = std::max(next.reason, notice.reason);
         next.until = std::max(next.until, notice.until);
     }
-    // In a small cluster this agent votes too, against the hold. Earlier versions hold out the
-    // other side of a healed partition, and half of a cluster must not give up its keys for that.
+    // In a small cluster this agent votes too, against the hold. Otherwise one side of a healed
+    // partition could make the other half of the cluster give up its keys.
     const std::size_t watchers = std::max(count_watchers(members, self), notices_.size());
     const std::size_t voters = watchers + (watchers < max_watchers ? 1 : 0);
     const bool was_held = hold_.has_value();

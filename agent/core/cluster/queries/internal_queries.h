@@ -3,8 +3,8 @@
 //
 // Serf processes a query only if its filters match, so these queries filter on the muster tag. One
 // filter matches every musterd. The other matches no real value of the tag: a musterd that knows
-// the query by name substitutes a matching value. An older musterd therefore rebroadcasts a query
-// that it does not know without running hooks for it. Pure.
+// the query by name substitutes a matching value. A musterd therefore rebroadcasts a query that it
+// does not know without running hooks for it, so a later version can add one. Pure.
 #pragma once
 
 #include <utility>

@@ -20,7 +20,7 @@ inline constexpr BytesView muster_tag_name = "muster";
 // The value for an agent that is not an election candidate.
 inline constexpr BytesView plain_muster_tag = "1";
 // The tag with the election.priority of an agent that is not a candidate. It is not a part of the
-// muster tag, because released agents would then take the member for ineligible.
+// muster tag, because a member with an unknown value there is ineligible.
 inline constexpr BytesView priority_tag_name = "muster.priority";
 
 // Returns the tag's value. `base_value` is plain_muster_tag or the result of election::encode().

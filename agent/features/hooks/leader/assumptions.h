@@ -46,7 +46,7 @@ public:
     bool excuses(const Report& report, const Backlog::Item& item) const;
 
 private:
-    // An assumed user event is only here, because version 0.5.0 takes every entry for a call.
+    // An assumed user event is only here, because its entry in the call log would mean a call.
     struct Seed {
         std::int64_t wall_ns = 0;  // of the recorded change
         bool is_user_event = false;

@@ -13,8 +13,7 @@ namespace muster::hooks {
 namespace {
 
 // Follows the name in Entry::host if the call ended as a dead letter. An entry has no field for
-// that, and its format is stored and shared with version 0.5.0. That version stores, forwards and
-// shows the note like any name, so the note is written for people and must never change.
+// that, and the note is stored and sent with the name, so it must never change.
 constexpr BytesView dead_letter_note = " (as a dead letter)";
 
 }  // namespace

@@ -70,7 +70,7 @@ Bytes encode(const LogMessage& message) {
     swim::write_uint(message.reports.size(), out);
     for (const Report& report : message.reports)
         write_report(report, out);
-    // The ages come last, where version 0.5.0 ignores them.
+    // The ages follow the reports, and are left out if all are zero.
     const auto has_age = [](const Report& each) { return each.assumed_for > Duration::zero(); };
     if (std::any_of(message.reports.begin(), message.reports.end(), has_age)) {
         for (const Report& report : message.reports) {

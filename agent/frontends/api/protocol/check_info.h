@@ -38,9 +38,9 @@ struct CheckInfo {
     Bytes output = {};
     // Set while the checks pass but the instance is still announced as down, because it flapped.
     std::optional<Duration> up_in = {};
-    bool drained = false;              // by `service-drain`, not with the whole host
-    std::vector<CheckState> all = {};  // older agents send none
-    // The instance's tags before any `service-tags`. Older agents send none.
+    bool drained = false;  // by `service-drain`, not with the whole host
+    std::vector<CheckState> all = {};
+    // The instance's tags before any `service-tags`.
     std::vector<Bytes> declared_tags = {};
 
     Fields fields() {

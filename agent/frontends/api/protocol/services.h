@@ -33,7 +33,7 @@ struct InstanceInfo {
     Bytes registered_id = {};
     Bytes host = {};
     std::uint64_t listed_weight = 0;
-    bool no_port = false;      // `port` is a placeholder, because older clients reject 0
+    bool no_port = false;      // `port` is a placeholder, because 0 is not a valid port
     bool extra = false;        // it has no `svc.*` tag, so rings and picks by key ignore it
     bool undescribed = false;  // its description has not arrived, so those fields are empty
     bool backup = false;       // it is healthy, but `prefer_tag` selects other instances
