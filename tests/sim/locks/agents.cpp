@@ -66,15 +66,15 @@ const election::Record* Agents::record(HostId host) const {
     return state != nullptr && state->state().record ? &*state->state().record : nullptr;
 }
 
-void Agents::set_older(HostId voter, bool older) {
-    if (older)
-        older_.insert(voter);
+void Agents::drop_mirror_messages(HostId voter, bool drops) {
+    if (drops)
+        unmirrored_.insert(voter);
     else
-        older_.erase(voter);
+        unmirrored_.erase(voter);
 }
 
 bool Agents::is_too_new(const SentDatagram& sent) const {
-    if (older_.count(sent.from) + older_.count(*sent.to) == 0)
+    if (unmirrored_.count(sent.from) + unmirrored_.count(*sent.to) == 0)
         return false;
     const std::optional<locks::Message> message = lock_message_in(sent.packet);
     return message && std::visit(

@@ -32,9 +32,9 @@ public:
     // Returns the host's current record, or null if it has none or no process.
     const election::Record* record(HostId host) const;
 
-    // Makes a voter behave like a version without mirrors, by dropping those messages.
-    void set_older(HostId voter, bool older);
-    // Drops the datagrams that match, in addition to those of set_older().
+    // Drops the mirror messages to and from a voter, so that a new leader needs its grace period.
+    void drop_mirror_messages(HostId voter, bool drops);
+    // Drops the datagrams that match, in addition to those of drop_mirror_messages().
     void filter(std::function<bool(const SentDatagram&)> drops) { drops_ = std::move(drops); }
 
     // The time that a request and its reply spend between the client and its agent.
@@ -69,7 +69,7 @@ private:
     const std::size_t voters_;
     std::map<RequestId, Call> calls_;
     RequestId last_call_ = 0;
-    std::set<HostId> older_;
+    std::set<HostId> unmirrored_;
     std::function<bool(const SentDatagram&)> drops_;
 };
 

@@ -89,7 +89,7 @@ struct LockCluster {
     // Without mirrors, a leader knows only what a handover and the reclaims tell it.
     void set_mirrors(bool enabled) {
         for (HostId voter = 0; voter < agents.voters(); ++voter)
-            agents.set_older(voter, !enabled);
+            agents.drop_mirror_messages(voter, !enabled);
     }
     // Waits until all other voters have a current mirror. REQUIRES: locks are in use.
     void await_mirrors() {

@@ -18,9 +18,9 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
       interval_(1s + random_.below(3s)),
       aim_chance_(random_.chance(0.4) ? 0.15 : 0.03),
       planned_share_(random_.chance(0.4) ? 0.5 : 0.15),
-      older_chance_(random_.chance(0.3) ? 0.5 : 0) {
+      unmirrored_chance_(random_.chance(0.3) ? 0.5 : 0) {
     for (HostId voter = 0; voter < agents_.voters(); ++voter)
-        agents_.set_older(voter, random_.chance(older_chance_));
+        agents_.drop_mirror_messages(voter, random_.chance(unmirrored_chance_));
     for (HostId host = 0; host < world_.size(); ++host)
         change_clock(host);
     loses_majority_ = agents_.voters() >= 3 && random_.chance(0.06);
@@ -28,7 +28,7 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
         later(3s, [this] { lose_majority(); });
     else
         changes_voters_ = agents_.voters() >= 3 && random_.chance(0.3);
-    if (!mixes_versions() && random_.chance(0.6))
+    if (!drops_mirror_messages() && random_.chance(0.6))
         later(1s, [this] { toggle_annex(); });
     world_.watch([this](HostId host, const Effects& effects) { aim(host, effects); });
     agents_.filter([this](const SentDatagram& sent) { return intercept(sent); });
@@ -145,7 +145,7 @@ void LockFaults::kill(HostId host) {
 void LockFaults::revive(HostId host) {
     const ProcessState state = world_.process(host);
     if (!is_lost(host) && (state == ProcessState::Killed || state == ProcessState::Left)) {
-        agents_.set_older(host, random_.chance(older_chance_));
+        agents_.drop_mirror_messages(host, random_.chance(unmirrored_chance_));
         world_.boot(host);
     }
 }

@@ -30,7 +30,7 @@ public:
     // Returns true if these faults change the set of voters.
     bool changes_voters() const { return changes_voters_ || loses_majority_; }
 
-    bool mixes_versions() const { return older_chance_ > 0; }
+    bool drops_mirror_messages() const { return unmirrored_chance_ > 0; }
 
 private:
     void next();
@@ -60,10 +60,10 @@ private:
     Random random_;
     const DriftPpb drift_;
     const Link calm_link_;
-    Duration interval_;     // the longest time between two faults
-    double aim_chance_;     // per election, resignation or write
-    double planned_share_;  // of the faults that are planned changes of leader
-    double older_chance_;   // that a voter starts as a version without mirrors
+    Duration interval_;         // the longest time between two faults
+    double aim_chance_;         // per election, resignation or write
+    double planned_share_;      // of the faults that are planned changes of leader
+    double unmirrored_chance_;  // that a voter loses all mirror messages in a run
     bool changes_voters_ = false;
     bool loses_majority_ = false;
     double late_chance_ = 0;       // that a copy of a lock message arrives seconds later

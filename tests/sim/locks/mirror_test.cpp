@@ -287,7 +287,7 @@ TEST_CASE("Mirror: a mark is void once the voters have changed (M5)") {
 
 TEST_CASE("Mirror: a mark that a leader without mirrors has passed on is void (M6)") {
     MirrorCluster c(GENERATE(from_range(seeds(1))), 5);
-    c.agents.set_older(c.y, true);
+    c.agents.drop_mirror_messages(c.y, true);
     c.transfer_to(c.y);
     const LockClient& a = c.silent_holder();
     REQUIRE(c.extension(c.y).mark);

@@ -174,7 +174,7 @@ LockCounts count_outcomes(const LockClients& clients, const LeaderCounters& lead
             faults.recovers() ? 1U : 0U,
             leaders.total(&locks::Stats::mirrors_adopted),
             leaders.total(&locks::Stats::revocations),
-            faults.mixes_versions() ? 1U : 0U};
+            faults.drops_mirror_messages() ? 1U : 0U};
 }
 
 }  // namespace
