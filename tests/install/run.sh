@@ -94,6 +94,7 @@ if command -v systemd-analyze >/dev/null; then
     # program is not at the unit's path, which is expected here. That error has no line number.
     expect "systemd understands every line of the unit" bash -c \
         "! systemd-analyze verify --man=no '$unit' 2>&1 | grep -E 'musterd.service:[0-9]+:'"
+    expect "the agent stops before the tunnels, without an ordering cycle" bash tests/install/ordering.sh "$unit"
     for each in docs/examples/*/*.service docs/examples/*/*.timer; do
         expect "systemd understands every line of $each" bash -c \
             "! systemd-analyze verify --man=no '$each' 2>&1 | grep -E '${each##*/}:[0-9]+:'"
