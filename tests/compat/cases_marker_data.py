@@ -12,7 +12,7 @@ from harness.agents import MusterAgent
 from harness.background import Background
 from harness.cases import Run, case
 from harness.cluster import Cluster
-from harness.enrolment import Admin, identity_of
+from harness.enrolment import Admin, form_enrolled, identity_of
 from harness.machine import Clock
 from harness.recorder import Recorder
 from harness.waiting import check, check_equal, wait_until
@@ -132,3 +132,33 @@ def stored_data_of_7fb3540b_keeps_its_record_of_the_identity(run: Run) -> None:
     check_equal(len(stored), 1, "the rows that the release wrote")
     agent.start().terminate()
     check_equal(record(), stored, "the rows after a run")
+
+
+# The snapshots of 0.5.5 have no record of the identity.
+WITHOUT_IDENTITY = Path(__file__).resolve().parent / "data/62f54099"
+
+
+def user_events(agent: MusterAgent) -> list[str]:
+    return [change["name"] for change in muster(agent, "history") if change["event"] == "user"]
+
+
+@case(budget=120)
+def stored_data_of_62f54099_still_offers_the_event_that_a_peer_missed(run: Run) -> None:
+    cluster = run.cluster()
+    peer, host = (host_on_copy(WITHOUT_IDENTITY, cluster, name) for name in ("alive-peer", "standby"))
+    peer.start(host.start())
+    wait_until(lambda: user_events(peer) == ["deploy"], 3 * TIMEOUT, lambda: f"the event: {user_events(peer)}")
+
+
+@case(budget=120)
+def stored_data_of_62f54099_brings_no_event_to_the_cluster_that_enrols_it(run: Run) -> None:
+    cluster = run.cluster()
+    host, first = host_on_copy(WITHOUT_IDENTITY, cluster, "standby"), cluster.add("muster", data=True, profile="lan")
+    Clock(first).step(CLOCK_OFFSET + 600)
+    form_enrolled([first]).enrol(first, host, "--force").start()
+    muster(host, "wait", f"--member={first.name}=alive", "--timeout=60s")
+    muster(host, "join", "--replay", first.ip)  # A join exchanges the buffered events in both directions.
+    muster(first, "join", "--replay", host.ip)
+    muster(host, "event", "end")
+    wait_until(lambda: "end" in user_events(first), TIMEOUT, "the new event")
+    check_equal(user_events(first), ["end"], "the events in the new cluster")
