@@ -2,7 +2,10 @@
 import pathlib
 import re
 import signal
+import socketserver
+import threading
 
+from harness.agents import PORT
 from harness.cases import case
 from harness.enrolment import form_enrolled
 from harness.recorder import hook
@@ -41,6 +44,33 @@ def a_call_that_a_stopping_leader_finishes_is_not_repeated(run):
     wait_for_empty_queue(standby)
     check_equal(standby.json("hooks", "status")["last_skipped"], "user deploy was handled by a", "the status")
     check(re.fullmatch("a [0-9a-f]{16}", "\n".join(lines())), lines())
+
+
+class Forwarder(socketserver.TCPServer):
+    """Accepts each connection and closes it, as a port forwarder does when its target is gone."""
+    allow_reuse_address = True
+
+    def __init__(self, ip):
+        super().__init__((ip, PORT), socketserver.BaseRequestHandler)
+        threading.Thread(target=self.serve_forever).start()
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+
+@case(budget=120, needs="muster")
+def a_standby_runs_the_event_of_a_crashed_leader_whose_port_still_accepts_connections(run):
+    leader, standby, lines = two_hosts(run, "user:deploy", "$MUSTER_SELF")
+    call(standby, "event", Name="deploy")
+    wait_until(lines, 30, "the leader's call")
+    wait_for_empty_queue(standby)
+    leader.kill()
+    run.closing(Forwarder(leader.ip))
+    call(standby, "event", Name="deploy")
+    wait_until(lambda: len(lines()) > 1, 50, lambda: f"the standby's call: {standby.json('hooks', 'status')}")
+    wait_for_empty_queue(standby)
+    check_equal(lines(), ["a", "b"], "the calls")
 
 
 @case(budget=120, needs="muster")
