@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from differences import FILE, Difference, Differences, read_differences
-from harness.release_list import read_releases
+from harness.release_list import supported_releases
 
 ROOT = Path(__file__).resolve().parents[2]
-RELEASES = {release.version: release.commit for release in read_releases() if release.version != "0.1.0"}
+RELEASES = {release.version: release.commit for release in supported_releases()}
 # No case reads these, and they have most of the files.
 UNUSED_FOLDERS = ("tests/compat/data", "tests/compat/released", "tests/fuzz", "tests/mutants", "tests/unit")
 SKIP_EXIT_CODE = 77

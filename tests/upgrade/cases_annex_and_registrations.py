@@ -1,16 +1,23 @@
-"""The annex, member data and registrations in clusters that include the third release or a later one."""
+"""The annex, member data and registrations in clusters that include a release."""
 import time
 
-from cases_data_upgrade import healthy, value_on
 from cases_upgrade import TODAY, asked, leader_of, use
 from harness.cases import Run
 from harness.lock_api import SECOND as ONE_SECOND, LockApi
 from harness.services import call, provide
 from harness.waiting import check, check_equal, wait_until
-from releases import THIRD, Programs, case_for_each_release, since
+from releases import Programs, case_for_each_release
 
 
-@case_for_each_release(since(THIRD), budget=240)
+def healthy(agent):
+    return {each["Service"] for each in call(agent, "services", Healthy=True).get("Instances", [])}
+
+
+def value_on(agent, owner):
+    return agent.cli("data", "get", "k", "--member", owner.name).stdout
+
+
+@case_for_each_release(budget=240)
 def the_annex_stays_enabled_through_a_rolling_upgrade_and_downgrade(run: Run, previous: Programs) -> None:
     cluster = run.cluster()
     voters = [use(cluster.add("muster", data=True, profile="lan", extra=["--voter", "--expect=3"]), previous)
@@ -37,7 +44,7 @@ def the_annex_stays_enabled_through_a_rolling_upgrade_and_downgrade(run: Run, pr
                     check(asked(leader, "locks", name)[1]["locks"][0]["holders"][0]["kept"], f"the kept hold {name}")
 
 
-@case_for_each_release(since(THIRD), budget=180)
+@case_for_each_release(budget=180)
 def member_data_and_registrations_survive_an_upgrade_and_a_downgrade(run: Run, previous: Programs) -> None:
     cluster = run.cluster()
     readers = [use(cluster.add("muster"), programs) for programs in (previous, TODAY)]

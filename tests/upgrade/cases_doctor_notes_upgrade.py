@@ -2,10 +2,10 @@
 from cases_upgrade import TODAY, use
 from harness.enrolment import form_enrolled, succeeds
 from harness.waiting import wait_until
-from releases import SEVENTH, case_for_each_release, since
+from releases import case_for_each_release
 
 
-@case_for_each_release(since(SEVENTH), budget=120, needs="muster")
+@case_for_each_release(budget=120, needs="muster")
 def doctor_prints_each_note_once_beside_a_released_agent(run, release):
     cluster = run.cluster()
     first, second, old, gone = (use(cluster.add("muster", data=True, rpc=False, profile="lan"), programs)

@@ -4,23 +4,20 @@ from harness.cases import Run
 from harness.enrolment import form_enrolled, succeeds
 from harness.waiting import check, wait_until
 from lockouts import Deployments, check_move, is_encrypted, new_key, refusal, with_variables
-from releases import FOURTH, TWELFTH, Programs, case_for_each_release, since
+from releases import Programs, case_for_each_release
 
 
-@case_for_each_release(since(FOURTH), budget=60)
+@case_for_each_release(budget=60)
 def a_key_from_a_variable_survives_an_upgrade_and_a_downgrade(run: Run, previous: Programs) -> None:
     agent = with_variables(run.cluster().add("muster", data=True), MUSTER_ENCRYPT_KEY=new_key())
     for programs in (previous, TODAY, previous, TODAY):
         check(is_encrypted(use(agent, programs).start()), f"encryption with {programs}")
         agent.terminate()
     check("MUSTER_ENCRYPT_KEY" in refusal(with_variables(agent)), "the refusal names the variable")
-    if previous in since(TWELFTH):
-        check("MUSTER_ENCRYPT_KEY" in refusal(use(agent, previous)), "the release refuses too")
-    else:
-        check(not is_encrypted(use(agent, previous).start()), "the release starts without the key, as it always did")
+    check("MUSTER_ENCRYPT_KEY" in refusal(use(agent, previous)), "the release refuses too")
 
 
-@case_for_each_release(since(FOURTH), budget=120)
+@case_for_each_release(budget=120)
 def an_upgraded_host_still_offers_the_events_that_a_peer_missed(run: Run, previous: Programs) -> None:
     deployments = Deployments(run)
     first, host = use(deployments.add(), previous), use(deployments.add(), previous)
@@ -33,7 +30,7 @@ def an_upgraded_host_still_offers_the_events_that_a_peer_missed(run: Run, previo
     wait_until(lambda: deployments.of(first) == ["missed"], 60, f"the event on {first}")
 
 
-@case_for_each_release(since(FOURTH), budget=120)
+@case_for_each_release(budget=120)
 def a_host_that_is_upgraded_and_moved_at_once_exchanges_no_earlier_events(run: Run, previous: Programs) -> None:
     deployments = Deployments(run)
     host = use(deployments.add(), previous)

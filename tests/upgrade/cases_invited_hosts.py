@@ -6,7 +6,7 @@ from harness.agents import MusterAgent
 from harness.cases import Run
 from harness.enrolment import data_of, form_enrolled, succeeds
 from harness.waiting import check, check_equal, wait_until
-from releases import FOURTH, Programs, case_for_each_release, since
+from releases import Programs, case_for_each_release
 
 TIMEOUT = 60
 
@@ -47,7 +47,7 @@ def view(agent: MusterAgent) -> dict[str, object]:
             "settings": {entry["key"]: entry["value"] for entry in agent.json("kv", "list")["entries"]}}
 
 
-@case_for_each_release(since(FOURTH), budget=240)
+@case_for_each_release(budget=240)
 def invited_voters_keep_their_settings_through_a_rolling_upgrade_and_downgrade(run: Run, previous: Programs) -> None:
     cluster = InvitedCluster(run, previous, previous, previous, flags=("--voter", "--expect=3"))
     leader_of(cluster.agents)
@@ -61,7 +61,7 @@ def invited_voters_keep_their_settings_through_a_rolling_upgrade_and_downgrade(r
     cluster.wait_for_agreement(key_changes=0)
 
 
-@case_for_each_release(since(FOURTH), budget=240)
+@case_for_each_release(budget=240)
 def either_version_rotates_the_key_and_evicts_in_an_invited_cluster(run: Run, previous: Programs) -> None:
     cluster = InvitedCluster(run, TODAY, previous, previous, TODAY)
     new, old, other_old, other_new = cluster.agents
@@ -77,7 +77,7 @@ def either_version_rotates_the_key_and_evicts_in_an_invited_cluster(run: Run, pr
         check(evicted.cli("kv", "get", "evicted").stdout != evicted.name, f"{evicted} received a later write")
 
 
-@case_for_each_release(since(FOURTH), budget=240)
+@case_for_each_release(budget=240)
 def an_invited_host_of_either_version_catches_up_after_a_shutdown(run: Run, previous: Programs) -> None:
     cluster = InvitedCluster(run, previous, TODAY)
     old, new = cluster.agents
@@ -91,7 +91,7 @@ def an_invited_host_of_either_version_catches_up_after_a_shutdown(run: Run, prev
         cluster.wait_for_agreement(key_changes)
 
 
-@case_for_each_release(since(FOURTH), budget=120)
+@case_for_each_release(budget=120)
 def an_invited_host_is_downgraded_with_only_its_own_data_directory(run: Run, previous: Programs) -> None:
     cluster = InvitedCluster(run, TODAY, previous)
     agent, evicted = cluster.agents
@@ -106,7 +106,7 @@ def an_invited_host_is_downgraded_with_only_its_own_data_directory(run: Run, pre
         cluster.write(agent, step, "yes")
 
 
-@case_for_each_release(since(FOURTH), budget=90)
+@case_for_each_release(budget=90)
 def invited_hosts_of_both_versions_run_each_others_commands(run: Run, previous: Programs) -> None:
     old, new = InvitedCluster(run, previous, TODAY).agents
     for via, target in ((old, new), (new, old)):

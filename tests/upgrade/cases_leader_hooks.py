@@ -9,7 +9,7 @@ from harness.cases import Run
 from harness.enrolment import form_enrolled, succeeds
 from harness.recorder import hook
 from harness.waiting import check_equal, wait_until
-from releases import FIFTH, Programs, case_for_each_release, since
+from releases import Programs, case_for_each_release
 
 TIMEOUT = 60
 # Writes a line for each payload or member. While the file NAME.stuck exists, the hook on that host never gets that far.
@@ -60,11 +60,11 @@ def check_takeover(run: Run, leading: Programs, following: Programs) -> None:
     wait_for_calls("user afterwards")
 
 
-@case_for_each_release(since(FIFTH), budget=240)
+@case_for_each_release(budget=240)
 def a_leader_hook_loses_no_event_when_a_leader_of_a_release_dies(run: Run, previous: Programs) -> None:
     check_takeover(run, previous, TODAY)
 
 
-@case_for_each_release(since(FIFTH), budget=240)
+@case_for_each_release(budget=240)
 def a_leader_hook_loses_no_event_when_a_standby_of_a_release_takes_over(run: Run, previous: Programs) -> None:
     check_takeover(run, TODAY, previous)

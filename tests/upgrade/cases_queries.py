@@ -6,7 +6,7 @@ import pathlib
 from cases_upgrade import KEY, TODAY, use
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
-from releases import FIRST, SECOND, THIRD, case_for_each_release, since
+from releases import case_for_each_release
 
 
 def keyring_of(run, agent):
@@ -29,24 +29,8 @@ def mixed_cluster(run, previous, hosts=(None,) * 3):
     return agents
 
 
-@case_for_each_release((FIRST, SECOND), budget=90)
-def the_first_two_releases_exchange_no_query_outcomes(run, previous):
-    new, old, serf = mixed_cluster(run, previous)
-    use(new, TODAY)
-    for agent, client in (old, previous), (old, TODAY), (new, previous):
-        done = agent.cli("--format=json", "query", "load", by=client)
-        check_equal((done.returncode, done.stdout.splitlines()[3:]),
-                    (0, ['{"type":"done","acks":3,"responses":0,"lost":0}']),
-                    f"the query of {client['muster']} at {agent}")
-    text = new.cli("query", "load", "--relay-factor=2").stdout
-    for agent, reason in (new, "no hook"), (old, "only its ack"), (serf, "only its ack"):
-        check(f"no answer from {agent.name}: {reason}" in text, text)
-    text = new.cli("query", "load", "--tag=role=web|db").stdout
-    check(f"ack from {serf.name}" in text and old.name not in text, text)
-
-
-@case_for_each_release(since(THIRD), budget=90)
-def later_releases_exchange_query_outcomes(run, previous):
+@case_for_each_release(budget=90)
+def both_versions_exchange_query_outcomes(run, previous):
     new, old, serf = mixed_cluster(run, previous)
     use(new, TODAY)
     for agent, client in (old, TODAY), (new, previous), (new, TODAY):
@@ -71,31 +55,6 @@ def a_key_query_is_repeated_after_its_responses_were_lost(run, previous):
             holds_for(lambda: not command.done(), 0.2, "the command waits for the responses")
             world.heal()
             check_equal(command.result().returncode, 0, f"the exit code of {command.result()}")
-
-
-@case_for_each_release((FIRST, SECOND, THIRD), budget=90)
-def older_agents_and_serf_are_reported_as_unable_to_answer(run, previous):
-    new, old, serf = mixed_cluster(run, previous)
-    done = new.cli("doctor", "--all")
-    rows = {line.split()[0]: line for line in done.stdout.splitlines()}
-    check(done.returncode == 4 and "older" in rows[old.name] and "Serf" in rows[serf.name], done.stdout)
-    for agent in old, serf:
-        check_equal(new.cli("drain", "on", f"--member={agent.name}").returncode, 1, f"the drain of {agent}")
-    check_equal(old.cli("drain", "on", f"--member={new.name}", by=TODAY).returncode, 1, "a drain through the release")
-    for agent in new, old:
-        check_equal(agent.cli("drain", "status").returncode, 4, f"the drain status of {agent}")
-
-
-@case_for_each_release((FIRST, SECOND, THIRD), budget=90)
-def settings_spread_in_a_cluster_with_a_release_and_serf(run, previous):
-    new, old, serf = mixed_cluster(run, previous)
-    done = new.cli("kv", "put", "key", "value", "--wait", "--timeout=2s")
-    check(done.returncode == 3 and old.name in done.stderr and serf.name not in done.stderr, done.stderr)
-    old.terminate()
-    use(old, TODAY)
-    old.start(serf)
-    wait_until(lambda: old.cli("kv", "get", "key").stdout == "value", 30, "the value after the upgrade")
-    check_equal({member[2] for member in serf.table().values()}, {"alive"}, "the members at Serf")
 
 
 @case_for_each_release(budget=90)

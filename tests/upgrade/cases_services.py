@@ -1,25 +1,33 @@
-"""Service state in a cluster with the first release."""
-from cases_upgrade import history, use
-from harness.cases import case
+"""Services in a cluster with a release and Serf. All agents have default settings."""
+from cases_upgrade import TODAY, use
+from harness.cases import Run
 from harness.services import provide, report, wait_for_states
-from harness.waiting import check, wait_until
-from releases import FIRST
+from harness.waiting import check_equal
+from releases import Programs, case_for_each_release
 
 
-@case(budget=120)
-def the_first_release_relays_service_state_and_reads_a_journal_with_service_events(run):
+@case_for_each_release(budget=180)
+def services_are_shared_in_a_cluster_of_serf_and_both_versions(run: Run, previous: Programs) -> None:
     cluster = run.cluster()
-    old = use(cluster.add("muster"), FIRST).start()
-    owner = cluster.add("muster", config=provide("web", 80, check="ttl", ttl="1h")).start(old)
-    report(owner, "web", True)
-    wait_until(lambda: old.table().get(owner.name, [{}])[-1].get("svc.web") == "80/up", cluster.mended(),
-               "the instance in the release's member list")
-    observer = cluster.add("muster", data=True).start(old)
-    wait_for_states(observer, {f"web@{owner.name}": "healthy"})
-    report(owner, "web", False)
-    wait_for_states(observer, {f"web@{owner.name}": "down"})
-    wait_until(lambda: "service-down" in [change["event"] for change in history(observer)], 20, "the event")
+    seed = cluster.add("serf", profile="lan").start()
+    config = provide("web", 80, check="ttl", ttl="1h")
+    owners = [use(cluster.add("muster", data=True, profile="lan", config=config), programs).start(seed)
+              for programs in (previous, TODAY)]
 
-    observer.terminate()
-    use(observer, FIRST).start(old)
-    check("member-update" in [change["event"] for change in history(observer)], "the history after a downgrade")
+    def report_all(passing: bool) -> None:
+        for owner in owners:
+            report(owner, "web", passing)
+        for observer in owners:
+            wait_for_states(observer, {f"web@{owner.name}": "healthy" if passing else "down" for owner in owners},
+                            cluster.mended())
+
+    report_all(True)
+    for owner, programs in zip(owners, (TODAY, previous)):
+        picked = owner.cli("pick", "web", "-n", "2", by=programs).stdout.split()
+        check_equal(sorted(picked), sorted(f"{each.ip}:80" for each in owners), "the other version's `muster pick`")
+    # Each version now opens the other's data directory.
+    for owner, programs in zip(owners, (TODAY, previous)):
+        owner.kill()
+        use(owner, programs).start(seed)
+    report_all(True)
+    report_all(False)

@@ -176,9 +176,7 @@ def the_data_of_a_newer_release_is_refused_by_an_older_one_in_a_sentence(run, pr
                                   env=ENVIRONMENT, cwd=agent.directory)
             check_equal(done.returncode, 1, f"the status of one that is given a newer {name}: {done.stderr}")
             said = done.stderr + done.stdout
-            # The released and the current program word this differently.
-            check(f"cannot use {path}: " in said and
-                  ("but this musterd supports" in said or "and this musterd knows" in said) and
+            check(f"cannot use {path}: " in said and "but this musterd supports" in said and
                   "(run the musterd " in said and "that wrote it, or " in said and "--data-dir)" in said, said)
             with open(path, "rb") as file:
                 check_equal(file.read() == newer, True, f"{name} as it was")

@@ -8,7 +8,7 @@ from harness.enrolment import form_enrolled
 from harness.recorder import hook
 from harness.waiting import wait_until
 from harness.world import World
-from releases import SEVENTH, Programs, case_for_each_release, since
+from releases import Programs, case_for_each_release
 
 
 def check_last_claim(run: Run, leading: Programs, following: Programs) -> None:
@@ -39,11 +39,11 @@ def check_last_claim(run: Run, leading: Programs, following: Programs) -> None:
     wait_for_claim("a")
 
 
-@case_for_each_release(since(SEVENTH), budget=180, needs=("muster", "root"))
+@case_for_each_release(budget=180, needs=("muster", "root"))
 def a_released_leader_without_voters_takes_its_role_back_from_a_current_agent(run: Run, release: Programs) -> None:
     check_last_claim(run, release, TODAY)
 
 
-@case_for_each_release(since(SEVENTH), budget=180, needs=("muster", "root"))
+@case_for_each_release(budget=180, needs=("muster", "root"))
 def a_current_leader_without_voters_takes_its_role_back_from_a_released_agent(run: Run, release: Programs) -> None:
     check_last_claim(run, TODAY, release)

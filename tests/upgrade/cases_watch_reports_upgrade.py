@@ -6,10 +6,10 @@ from cases_upgrade import TODAY, use
 from harness.agents import ENVIRONMENT
 from harness.enrolment import succeeds
 from harness.waiting import check, check_equal, wait_until
-from releases import SEVENTH, case_for_each_release, since
+from releases import case_for_each_release
 
 
-@case_for_each_release(since(SEVENTH), budget=90, needs="muster")
+@case_for_each_release(budget=90, needs="muster")
 def a_watch_retries_and_delivers_once_with_an_agent_of_another_version(run, release):
     for agent_programs, watch_programs in ((release, TODAY), (TODAY, release)):
         agent = use(run.cluster().add("muster", data=True), agent_programs).start()
