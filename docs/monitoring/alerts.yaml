@@ -25,16 +25,13 @@ groups:
           action: "Run `muster members --status failed` and `muster explain NAME`, which also says how to remove a host that is gone."
 
       - alert: MusterHostsAbsent
-        # There is one alert for each host, so a silence can name its `member`. Agents before 0.5.4
-        # export only the count.
-        expr: >-
-          max by (job, member) (muster_host_absent)
-          or on (job) max by (job) (muster_hosts_absent) > 0
+        # There is one alert for each host, so a silence can name its `member`.
+        expr: max by (job, member) (muster_host_absent)
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: '{{ or $labels.member "An invited host" }} of {{ $labels.job }} is absent'
+          summary: '{{ $labels.member }} of {{ $labels.job }} is absent'
           description: "An invited host has been absent for longer than a reboot takes."
           action: "`muster doctor --all` shows how it went. Follow the remedy that it prints, or silence the alert by its label `member`."
 
@@ -188,12 +185,8 @@ groups:
           action: "Run `muster hooks status` and fix the command. The hook resumes automatically."
 
       - alert: MusterHookDeadLetters
-        # The last value keeps the alert firing while the agent restarts. Agents before 0.5.2 lack the
-        # gauge, so their alert lasts 15 minutes.
-        expr: >-
-          max by (job, instance, hook) (last_over_time(muster_hook_dead_letters[15m])) > 0
-          or (sum by (job, instance, hook) (increase(muster_hook_events_total{fate="dead"}[15m])) > 0
-          unless on (job, instance, hook) last_over_time(muster_hook_dead_letters[15m]))
+        # The last value keeps the alert firing while the agent restarts.
+        expr: max by (job, instance, hook) (last_over_time(muster_hook_dead_letters[15m])) > 0
         labels:
           severity: warning
         annotations:

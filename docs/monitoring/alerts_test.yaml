@@ -46,12 +46,12 @@ tests:
   - name: MusterHostsAbsent ignores a reboot, outlasts an agent's restart and ends with an eviction
     interval: 1m
     input_series:
-      - series: 'muster_hosts_absent{job="muster", instance="a"}'
-        values: '0x4 1x40 0x10'
-      - series: 'muster_hosts_absent{job="muster", instance="restarts"}'
-        values: '0x4 1x10 stale 1x28 0x10'
-      - series: 'muster_hosts_absent{job="reboot", instance="c"}'
-        values: '0x4 1x20 0x30'
+      - series: 'muster_host_absent{job="muster", instance="a", member="away"}'
+        values: '_x5 1x40 stale'
+      - series: 'muster_host_absent{job="muster", instance="restarts", member="away"}'
+        values: '_x5 1x10 stale 1x28 stale'
+      - series: 'muster_host_absent{job="reboot", instance="c", member="away"}'
+        values: '_x5 1x20 stale'
     promql_expr_test:
       - expr: *firing
         eval_time: 25m
@@ -62,7 +62,7 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 36m
         exp_samples:
-          - labels: 'ALERTS{alertname="MusterHostsAbsent", alertstate="firing", job="muster", severity="warning"}'
+          - labels: 'ALERTS{alertname="MusterHostsAbsent", alertstate="firing", job="muster", member="away", severity="warning"}'
             value: 1
       - expr: *firing
         eval_time: 48m
@@ -303,7 +303,7 @@ tests:
         values: '0x4 1x20'
       - series: 'muster_hook_oldest_seconds{job="muster", instance="a", hook="slow"}'
         values: '0 0 0 0 0 0+60x20'
-      - series: 'muster_hook_events_total{job="muster", instance="a", hook="page", fate="dead"}'
+      - series: 'muster_hook_dead_letters{job="muster", instance="a", hook="page"}'
         values: '0x4 1x20'
       - series: 'muster_hook_events_total{job="muster", instance="a", hook="page", fate="skipped"}'
         values: '0x4 9x20'
