@@ -72,7 +72,6 @@ TEST_CASE("Election: a member whose name is longer than a voter's can ask who le
         fixture.deliver(mail);
     }
     CHECK(fixture.at(name).confirmed().leader == "A");
-    CHECK_FALSE(fixture.at(name).confirmed().leader.empty());
 }
 
 TEST_CASE("Election: a LeaderResponse about nine voters with the longest names fits in a message") {
