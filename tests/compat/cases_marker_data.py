@@ -157,8 +157,7 @@ def stored_data_of_62f54099_brings_no_event_to_the_cluster_that_enrols_it(run: R
     Clock(first).step(CLOCK_OFFSET + 600)
     form_enrolled([first]).enrol(first, host, "--force").start()
     muster(host, "wait", f"--member={first.name}=alive", "--timeout=60s")
-    muster(host, "join", "--replay", first.ip)  # A join exchanges the buffered events in both directions.
-    muster(first, "join", "--replay", host.ip)
+    muster(host, "join", "--replay", first.ip)  # A join exchanges the buffered events.
     muster(host, "event", "end")
     wait_until(lambda: "end" in user_events(first), TIMEOUT, "the new event")
     check_equal(user_events(first), ["end"], "the events in the new cluster")

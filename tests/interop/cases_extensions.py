@@ -64,7 +64,7 @@ def commands_that_serf_lacks_say_that_they_need_musterd(run):
     commands = ("lock a -- true", "unlock a", "once a --every 1h -- true", "locks", "jobs", "services", "pick web",
                 "services web --watch", "service drain on web --for 1m", "service tags web --add a", "data list",
                 "data get k", "kv list", "kv put k v", f"backup {run.directory}/backup", "drain on --member other",
-                "wait --service web")
+                "wait --service web --timeout 5s")
     for command in commands:
         done = run_in(None, BINARIES["muster"], f"--rpc-addr={serf.ip}:7373", *command.split())
         check(done.returncode == 1 and "needs musterd, but the agent is a Serf agent" in done.stderr, done)
