@@ -58,7 +58,7 @@ def a_serf_member_is_reported_as_unable_to_answer_commands(run):
     check_equal(agent.cli("drain", "status").returncode, 4, "the drain status of the agent itself")
 
 
-@case(budget=90, needs="muster")
+@case(budget=90, needs="muster", provoking=["command '.*' not recognized"])
 def commands_that_serf_lacks_say_that_they_need_musterd(run):
     serf = run.cluster().add("serf").start()
     commands = ("lock a -- true", "unlock a", "once a --every 1h -- true", "locks", "jobs", "services", "pick web",
