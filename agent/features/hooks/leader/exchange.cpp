@@ -101,7 +101,7 @@ std::optional<LogMessage> Exchange::on_reply(Timestamp now, const Question& ques
                                  open.asked_at - progress.backlog};
     } else if (message) {
         poll_.has_leader_answered = poll_.has_leader_answered || open.member == leader_;
-    } else if (body == no_such_hook && open.member == leader_) {
+    } else if (body && open.member == leader_) {
         send(now, leader_, /*is_in_poll=*/true, Bytes(progress_question) + hook_);
     }
     const auto is_in_poll = [](const auto& each) { return each.second.is_in_poll; };
