@@ -100,5 +100,58 @@ TEST_CASE("StartPhase: each situation serves what the manual says") {
     }
 }
 
+Options with_disks() {
+    Options options = musterds();
+    options.disks = true;
+    return options;
+}
+
+// Starts two hosts that have these seeds.
+void form_pair(Sim& sim, const Hosts& join) {
+    for (const HostId host : {sim.add(), sim.add()}) {
+        sim.set_seeds(host, join);
+        sim.boot(host);
+    }
+    sim.run_for(30s);
+    REQUIRE(sim.converged());
+}
+
+// Returns how long host 0 still takes to become ready, in whole seconds. Checks that it owns no
+// key until then.
+std::int64_t seconds_until_ready(Sim& sim) {
+    const TimePoint begin = sim.now();
+    const auto is_ready = [&] { return has_view(sim.node(0).start_phase()); };
+    const auto owns_keys = [&] {
+        return !sim.node(0).rings().find("default")->in_use()->members().empty();
+    };
+    REQUIRE(sim.run_until([&] { return is_ready() || owns_keys(); }, 1min));
+    CHECK(is_ready());
+    return (sim.now() - begin) / 1s;
+}
+
+TEST_CASE("StartPhase: a join that reaches no member does not end the wait") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
+    form_pair(sim, GENERATE(Hosts{0}, Hosts{0, 1}));
+    sim.kill(1);
+    sim.restart(0);
+    sim.run_for(1s);
+    const RequestId request = sim.join(0, {GENERATE(0U, 1U)});
+    sim.run_for(1s);
+    REQUIRE(sim.outcome(request) != nullptr);
+    CHECK(sim.outcome(request)->succeeded == 0);
+    CHECK(seconds_until_ready(sim) == 8);
+}
+
+TEST_CASE("StartPhase: a new host that joins itself still waits for its seed") {
+    Sim sim{1, with_disks()};
+    const Hosts hosts{sim.add(), sim.add()};
+    sim.set_seeds(0, {hosts[1]});
+    sim.boot(0);
+    sim.join(0, {0});
+    CHECK_FALSE(sim.run_until([&] { return has_view(sim.node(0).start_phase()); }, 1min));
+    sim.boot(1);
+    CHECK(sim.run_until([&] { return sim.node(0).start_phase() == StartPhase::Joined; }, 1min));
+}
+
 }  // namespace
 }  // namespace muster::sim

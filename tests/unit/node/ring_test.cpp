@@ -182,7 +182,7 @@ TEST_CASE("RingUpdater: a held-out member replaces the last other owner") {
         for (const Bytes& name : members.take_touched())
             updater.update_member(now + later, name, /*held_out=*/false);
         std::vector<ring::Change> changes;
-        updater.tick(now + later, /*first_join_done=*/true, /*has_view=*/true, changes);
+        updater.tick(now + later, StartPhase::Joined, changes);
         REQUIRE(changes.at(0).after->members().size() == 1);
         return changes.at(0).after->members().front().name;
     };
