@@ -518,6 +518,7 @@ void World::crash(HostId id) {
     transcript_.line(now_, id, "crashes");
     host.disk.crash(disk_random_);
     host.sync(disk_random_.below(host.unsynced.size() + 1));
+    host.snapshot.has_rebooted = true;  // until the next run has saved a snapshot
     end_process(host, ProcessState::Killed);
 }
 

@@ -5,6 +5,7 @@ import signal
 import socket
 
 from cases_doctor_notes import WEB, warning_at_terminal
+from cases_service_restarts import edit_state
 from harness.agents import run_in
 from harness.cases import case
 from harness.enrolment import form_enrolled, succeeds
@@ -99,13 +100,23 @@ def the_first_host_after_a_power_cut_leads_when_it_reports_ready(run):
 
 
 @case(budget=90, needs="root")
-def an_invited_host_whose_peer_had_left_is_ready_at_once(run):
+def the_last_invited_host_waits_for_its_peer_except_after_a_restart_of_its_agent(run):
     _, leader, follower = form_pair(run, is_invited=True)
     leader.terminate()
     succeeds(follower, "wait", f"--member={leader.name}=left", "--timeout=30s")
-    follower.terminate()
-    check_equal(get(follower.start(), "healthz/ready")[0], 200, "the status of healthz/ready")
-    succeeds(follower, "leader", "--am-i", "--unfenced")
+    reboot = "UPDATE service_state SET boot_id = 'an earlier boot'"
+    for stop, sql in ((signal.SIGTERM, ""), (signal.SIGKILL, reboot)):
+        follower.terminate(stop)
+        edit_state(follower, sql)
+        check_equal(get(follower.start(), "healthz/ready")[0], 503, f"readiness after {stop.name}")
+        follower.terminate(signal.SIGUSR1)
+        check_equal(get(follower.start(), "healthz/ready")[0], 503, "readiness after a restart during the wait")
+        check_equal(follower.json("leader")["leader"], leader.name, "the leader during the wait")
+        wait_until(lambda: get(follower, "healthz/ready")[0] == 200, 30, "the end of the wait")
+
+        follower.terminate(signal.SIGUSR1)
+        check_equal(get(follower.start(), "healthz/ready")[0], 200, "readiness after a restart")
+        succeeds(follower, "leader", "--am-i", "--unfenced")
 
 
 @case(budget=90, needs="root")

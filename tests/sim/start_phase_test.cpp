@@ -129,6 +129,80 @@ std::int64_t seconds_until_ready(Sim& sim) {
     return (sim.now() - begin) / 1s;
 }
 
+void shut_down(Sim& sim, HostId host) {
+    sim.leave(host);
+    REQUIRE(sim.run_until([&] { return !sim.running(host); }, 1min));
+}
+
+// Ends the run of host 0 in this way, and starts the next one.
+void start_again(Sim& sim, const std::string& how) {
+    if (how == "shutdown")
+        shut_down(sim, 0);
+    else if (how == "reset")
+        sim.crash(0);
+    else if (how == "restart")
+        sim.stop_for_restart(0);
+    else
+        sim.kill(0);
+    sim.boot(0);
+}
+
+TEST_CASE("StartPhase: the last host waits after a boot, but not after a restart of its agent") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
+    const std::string how = GENERATE("shutdown", "reset", "restart", "kill");
+    const bool has_peer_left = GENERATE(false, true);
+    CAPTURE(how, has_peer_left);
+    form_pair(sim, {0});
+    has_peer_left ? shut_down(sim, 1) : sim.kill(1);
+    sim.run_for(1min);
+    // This makes the peer's status durable. A reset could otherwise lose it, and wait for that.
+    start_again(sim, "restart");
+    sim.run_for(1min);
+    start_again(sim, how);
+    CHECK(seconds_until_ready(sim) == (how == "shutdown" || how == "reset" ? 10 : 0));
+    // It has now seen for itself that it is alone.
+    sim.run_for(5s);
+    start_again(sim, "kill");
+    CHECK(seconds_until_ready(sim) == 0);
+}
+
+TEST_CASE("StartPhase: a restart during the wait does not shorten it") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
+    const std::string how = GENERATE("restart", "kill");
+    const bool was_last = GENERATE(false, true);
+    CAPTURE(how, was_last);
+    form_pair(sim, {0});
+    sim.kill(1);
+    sim.run_for(was_last ? 1min : 0min);
+    start_again(sim, "shutdown");
+    for (int i = 0; i < 3; ++i) {
+        sim.run_for(6s);
+        start_again(sim, how);
+    }
+    CHECK(seconds_until_ready(sim) == 10);
+}
+
+TEST_CASE("StartPhase: a single host is ready at once, however it stopped") {
+    Sim sim{1, with_disks()};
+    sim.set_seeds(sim.add(), GENERATE(Hosts{}, Hosts{0}));
+    sim.boot(0);
+    sim.run_for(1min);
+    start_again(sim, GENERATE("shutdown", "reset", "restart", "kill"));
+    CHECK(seconds_until_ready(sim) == 0);
+}
+
+TEST_CASE("StartPhase: a first host without seeds becomes ready after its members have expired") {
+    Sim sim{1, with_disks()};
+    sim.start(2);
+    shut_down(sim, 1);
+    shut_down(sim, 0);
+    sim.leap(0, 72h);
+    sim.step_wall(0, 72h);
+    sim.boot(0);
+    REQUIRE(sim.node(0).member_count() == 1);
+    CHECK(seconds_until_ready(sim) == 10);
+}
+
 TEST_CASE("StartPhase: a join that reaches no member does not end the wait") {
     Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
     form_pair(sim, GENERATE(Hosts{0}, Hosts{0, 1}));

@@ -17,7 +17,6 @@ constexpr std::size_t max_rejoin_pings = 48;
 void Rejoin::start(TimePoint now, std::vector<cluster::ReconnectAttempt> targets,
                    swim::Output& wire) {
     waiting_ = std::move(targets);
-    had_targets_ = !waiting_.empty();
     ping_batch(now, first_rejoin_batch_size, wire);
 }
 

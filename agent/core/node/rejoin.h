@@ -33,8 +33,6 @@ public:
     // Returns true once a push/pull has succeeded.
     bool has_succeeded() const { return has_succeeded_; }
     bool is_running() const { return !waiting_.empty() || !pings_.empty() || !answered_.empty(); }
-    // Returns true if start() was given any target.
-    bool had_targets() const { return had_targets_; }
 
 private:
     void ping_batch(TimePoint now, std::size_t count, swim::Output& wire);
@@ -44,7 +42,6 @@ private:
     std::set<Bytes, std::less<>> pings_;
     std::set<Bytes, std::less<>> answered_;
     TimePoint next_batch_;
-    bool had_targets_ = false;
     bool has_succeeded_ = false;
 };
 

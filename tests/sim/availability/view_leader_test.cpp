@@ -4,6 +4,7 @@
 
 #include "agent/features/history/leader_tracker.h"
 #include "swim/address_change.h"
+#include "swim/base/lookup.h"
 #include "swim/base/startup.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/availability/small_cluster.h"
@@ -573,6 +574,25 @@ TEST_CASE(
     sim.boot(1);
     REQUIRE(sim.run_until([&] { return sim.leader(1).self; }, startup_period + 1ms));
     CHECK(has_view(sim.node(1).start_phase()));
+}
+
+TEST_CASE("View leader: the last host to stop names its former leader until it has found it") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, 2);
+    GENERATE(false, true) ? sim.kill(0) : static_cast<void>(sim.leave(0));
+    sim.run_for(1min);
+    GENERATE(false, true) ? sim.crash(1) : static_cast<void>(sim.leave(1));
+    sim.run_for(1min);
+    sim.boot(0);
+    sim.run_for(1min);
+    claims.clear();
+    sim.cut_off(1);
+    sim.boot(1);
+    sim.after(4s, [&] { sim.heal(); });
+    CHECK_FALSE(sim.run_until([&] { return sim.leader(1).leader != sim.name(0); }, 1min));
+    CHECK(sim.converged());
+    CHECK_FALSE(is_in(1U, claims.hosts()));
 }
 
 TEST_CASE("View leader: a host whose leader had left or failed is ready and leads at once") {

@@ -73,6 +73,25 @@ TEST_CASE("Search: a listed host that has left is sought until it is evicted or 
     CHECK((pings > 0) == (action == "none"));
 }
 
+TEST_CASE("Search: a booting host waits for a listed host that it has reaped, unless evicted") {
+    Sim sim{1, life_options()};
+    Fleet fleet(sim, Credentials::Invitations, 2);
+    const Hosts hosts = fleet.hosts();
+    fleet.stop(hosts[1], /*is_clean=*/true);
+    pass_time(sim, 60h);
+    REQUIRE(sim.node(hosts[0]).member_count() == 1);
+    const bool is_evicted = GENERATE(false, true);
+    const bool is_boot = GENERATE(false, true);
+    CAPTURE(is_evicted, is_boot);
+    if (is_evicted)
+        fleet.remove(hosts[1]);
+    fleet.stop(hosts[0], /*is_clean=*/is_boot);
+    sim.boot(hosts[0]);
+    const auto is_ready = [&] { return has_view(sim.node(hosts[0]).start_phase()); };
+    CHECK(sim.run_until(is_ready, 9s) == (is_evicted || !is_boot));
+    CHECK(sim.run_until(is_ready, 2s));
+}
+
 TEST_CASE("Search: a join succeeds on either side of a missed key change") {
     Sim sim{GENERATE(from_range(seeds(3))), life_options()};
     Fleet fleet(sim, Credentials::Invitations, 2);
