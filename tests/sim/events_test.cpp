@@ -403,6 +403,45 @@ TEST_CASE("User events: a member with a snapshot receives those from its downtim
     check_told_once(sim, "between");
 }
 
+TEST_CASE("User events: a first host that has left catches up only if its cluster finds it") {
+    Options options = lan();
+    options.disks = true;
+    Sim sim{GENERATE(from_range(seeds(3))), options};
+    const std::string peers = GENERATE("the same", "rebuilt", "foreign", "joined by hand");
+    CAPTURE(peers);
+    sim.start(3);
+    REQUIRE(sim.user_event(1, "before", ""));
+    sim.run_for(10s);
+    sim.leave(0);
+    REQUIRE(sim.run_until([&] { return !sim.running(0); }, 1min));
+    const Hosts others = peers == "foreign" ? Hosts{sim.add(), sim.add()} : Hosts{1, 2};
+    sim.kill(1);
+    sim.kill(2);
+    for (const HostId host : others) {
+        if (peers == "rebuilt") {
+            sim.copy_disk(sim.add(), host);
+            sim.clear_journal(host);
+        }
+        sim.set_seeds(host, peers == "joined by hand" ? others : Hosts{0, others[0]});
+        sim.boot(host);
+    }
+    sim.run_for(10s);
+    for (const char* name : {"missed", "also missed"})
+        REQUIRE(sim.user_event(others[0], name, ""));
+    sim.run_for(1min);
+    sim.boot(0);
+    if (peers == "joined by hand")
+        sim.join(0, {others[0]});
+    REQUIRE(sim.run_until([&] { return sim.sees(0, others[1], Status::Alive); }, repair));
+    sim.run_for(5s);
+    REQUIRE(sim.user_event(others[0], "after", ""));
+    sim.run_for(repair);
+    CHECK(times_delivered(sim, 0, "before") == 1);
+    CHECK(times_delivered(sim, 0, "missed") == one_if(peers == "the same"));
+    CHECK(times_delivered(sim, 0, "also missed") == one_if(peers == "the same"));
+    CHECK(times_delivered(sim, 0, "after") == 1);
+}
+
 TEST_CASE("User events: one received just before a kill is not delivered again") {
     for (const std::uint64_t seed : seeds(5)) {
         CAPTURE(seed);
