@@ -73,6 +73,51 @@ TEST_CASE("Search: a listed host that has left is sought until it is evicted or 
     CHECK((pings > 0) == (action == "none"));
 }
 
+TEST_CASE("Search: an evicted seed is neither pinged nor reported") {
+    Sim sim{GENERATE(from_range(seeds(2))), life_options()};
+    Fleet fleet(sim, Credentials::Invitations, 3);
+    const Hosts hosts = fleet.hosts();
+    fleet.stop(hosts[0], /*is_clean=*/true);
+    fleet.remove(hosts[0]);
+    // The first host of another cluster gets the seed's address.
+    Fleet other(sim, Credentials::Invitations, 1);
+    const HostId stranger = other.hosts()[0];
+    other.stop(stranger, /*is_clean=*/true);
+    sim.move_to_address_of(stranger, hosts[0]);
+    sim.boot(stranger);
+    fleet.stop(hosts[2], /*is_clean=*/true);
+    if (GENERATE(false, true)) {
+        fleet.stop(hosts[1], /*is_clean=*/true);
+        sim.boot(hosts[1]);
+    } else {
+        sim.run_for(2min);
+    }
+    std::size_t datagrams = 0;
+    sim.tap([&](const SentDatagram& sent) { datagrams += one_if(sent.to == stranger); });
+    sim.run_for(2min);
+    CHECK(datagrams == 0);
+    CHECK_FALSE(sim.node(hosts[1]).feature<HostDriver>().unlisted_at());
+}
+
+TEST_CASE("Search: a returning host finds a replacement at the address of its evicted seed") {
+    Sim sim{GENERATE(from_range(seeds(3))), life_options()};
+    Fleet fleet(sim, Credentials::Invitations, 3);
+    const Hosts hosts = fleet.hosts();
+    fleet.stop(hosts[0], /*is_clean=*/true);
+    fleet.remove(hosts[0]);
+    fleet.stop(hosts[1], /*is_clean=*/true);
+    const HostId replacement = sim.add();
+    sim.move_to_address_of(replacement, hosts[0]);
+    fleet.install(replacement);
+    sim.boot(replacement);
+    sim.run_for(1min);
+    fleet.stop(hosts[2], /*is_clean=*/true);
+    // Neither of the two has the other's address, so only the identity's seed can unite them.
+    sim.move(hosts[1]);
+    sim.boot(hosts[1]);
+    fleet.reunite(15s);
+}
+
 TEST_CASE("Search: a booting host waits for a listed host that it has reaped, unless evicted") {
     Sim sim{1, life_options()};
     Fleet fleet(sim, Credentials::Invitations, 2);
