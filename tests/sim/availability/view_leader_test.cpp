@@ -1,5 +1,7 @@
 // Which member leads without voters, and when it repeats `unfenced-leader`
 // (docs/internals/events.md, "A leader without voters").
+#include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "agent/features/history/leader_tracker.h"
@@ -24,6 +26,13 @@ public:
 
     const Hosts& hosts() const { return hosts_; }
     void clear() { hosts_.clear(); }
+    // Returns the running hosts whose last event named themselves, and which so have the role.
+    Hosts holders() const {
+        Hosts running;
+        std::copy_if(holders_.begin(), holders_.end(), std::back_inserter(running),
+                     [this](HostId host) { return sim_.running(host); });
+        return running;
+    }
 
 private:
     void observe(HostId host, const Effects& effects) {
@@ -40,13 +49,19 @@ private:
         history::LeaderTracker& tracker = trackers_[{host, sim_.run_id(host)}];
         tracker.request();
         tracker.annotate(view, changes);
-        if (tracker.poll(view, node.stats().refutations) && view.is_self)
+        if (!tracker.poll(view, node.stats().refutations))
+            return;
+        holders_.erase(host);
+        if (view.is_self) {
             hosts_.push_back(host);
+            holders_.insert(host);
+        }
     }
 
     Sim& sim_;
     std::map<std::pair<HostId, RunId>, history::LeaderTracker> trackers_;
     Hosts hosts_;
+    std::set<HostId> holders_;
 };
 
 // For a while, each host changes a tag, its service's health or a shared setting every few seconds.
@@ -465,27 +480,146 @@ TEST_CASE("View leader: a leader that moves keeps its command, and makes the las
     CHECK(claims.hosts().back() == 0);
 }
 
-TEST_CASE("View leader: a leader that is held out leads again, and claims, when the hold ends") {
+TEST_CASE("View leader: a leader that is held out hands its role over until the hold ends") {
     Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
     Claims claims(sim);
-    form(sim, 3);
+    form(sim, GENERATE(3U, 5U, 10U));
     sim.hold_out(0);
-    CHECK_FALSE(sim.leader(0).self);
-    CHECK(sim.leader(1).self);
+    CHECK(sim.leader(0).leader == sim.name(1));
+    CHECK(claims.holders() == Hosts{1});
+    CHECK(claims.hosts().back() == 1);  // so a shared record names the successor
     claims.clear();
     REQUIRE(sim.run_until([&] { return sim.all_see(0, Status::Alive); }, 10min));
     sim.run_for(5s);
-    CHECK(sim.leader(0).self);
+    CHECK(claims.holders() == Hosts{0});
     CHECK(claims.hosts() == Hosts{0});
+}
+
+TEST_CASE("View leader: a hold ends the leader's running command") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    form(sim, 3);
+    bool is_running = true;
+    for (Duration at{}; at < 2min; at += 200ms)
+        sim.after(at, [&] { is_running = is_running && is_granted_lease(sim, 0); });
+    sim.run_for(5s);
+    REQUIRE(is_running);
+    sim.hold_out(0);
+    CHECK_FALSE(is_running);
+    CHECK(is_granted_lease(sim, 1));
+}
+
+TEST_CASE("View leader: a successor that restarts learns of the hold from the leader itself") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, 5);
+    sim.hold_out(0);
+    sim.stop_for_restart(1);
+    for (HostId host = 2; host < 5; ++host)
+        sim.block(1, host);
+    sim.boot(1);
+    sim.run_for(200ms);
+    sim.heal();
+    sim.run_for(5s);
+    REQUIRE(sim.node(0).own_hold());
+    CHECK(claims.holders() == Hosts{1});
+    CHECK(claims.hosts().back() == 1);
+}
+
+TEST_CASE("View leader: a held-out leader keeps its role if its successor has forgotten why") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, 5);
+    for (const bool is_first : {true, false}) {
+        sim.cut_off(0);
+        REQUIRE(sim.run_until([&] { return sim.all_see(0, Status::Failed); }, 1min));
+        sim.heal();
+        sim.run_for(5s);
+        if (is_first) {
+            sim.stop_for_restart(1);
+            sim.boot(1);
+            sim.run_for(2s);
+        }
+    }
+    REQUIRE(sim.node(0).own_hold());
+    REQUIRE(sim.sees(1, 0, Status::Alive));
+    CHECK(claims.holders() == Hosts{0});
+    CHECK(claims.hosts().back() == 0);
 }
 
 TEST_CASE("View leader: a leader that is held out leads again if the others die") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    Claims claims(sim);
     form(sim, 3);
     sim.hold_out(0);
     sim.kill(1);
     sim.kill(2);
-    CHECK(sim.run_until([&] { return sim.leader(0).self; }, 35s));
+    REQUIRE(sim.run_until([&] { return sim.node(0).stats().alive == 1; }, 35s));
+    CHECK(claims.holders() == Hosts{0});
+}
+
+// How long the role was in a wrong state while the network was whole.
+struct RoleFaults {
+    Duration nowhere{};
+    Duration twice{};
+    Duration wrong_record{};  // the last claim was not that of a host with the role
+};
+
+// Cuts the leader off two to four times. Its successor may restart at any time.
+RoleFaults flap_leader(std::uint64_t seed, bool restarts_successor) {
+    Sim sim{seed, SmallCluster::options()};
+    Random random(seed);
+    Claims claims(sim);
+    form(sim, std::array{3U, 4U, 5U, 5U, 8U}.at(seed % 5));
+    bool is_whole = true;
+    Duration end{};
+    for (std::uint64_t cuts = 2 + random.below(3); cuts > 0; --cuts) {
+        sim.after(end, [&] {
+            sim.cut_off(0);
+            is_whole = false;
+        });
+        end += 7s + random.below(8s);
+        sim.after(end, [&] { sim.heal(); });
+        sim.after(end + 3s, [&] { is_whole = true; });
+        end += 4s + random.below(20s);
+    }
+    if (restarts_successor) {
+        sim.after(random.below(end + 10s), [&] {
+            sim.stop_for_restart(1);
+            sim.boot(1);
+        });
+    }
+    RoleFaults faults;
+    constexpr Duration step = 250ms;
+    for (Duration passed{}; passed < end + 100s; passed += step) {
+        sim.run_for(step);
+        const Hosts holders = claims.holders();
+        if (!is_whole)
+            continue;
+        if (holders.empty())
+            faults.nowhere += step;
+        else if (holders.size() > 1)
+            faults.twice += step;
+        if (!holders.empty() && !is_in(claims.hosts().back(), holders))
+            faults.wrong_record += step;
+    }
+    CHECK(claims.holders() == Hosts{0});
+    CHECK(claims.hosts().back() == 0);
+    return faults;
+}
+
+TEST_CASE("View leader: one host has the role and the record while the leader's link flaps") {
+    const bool restarts_successor = GENERATE(false, true);
+    const std::vector<std::uint64_t> all = seeds(50);
+    std::size_t runs_without_role = 0;
+    for (const std::uint64_t seed : all) {
+        CAPTURE(seed, restarts_successor);
+        const RoleFaults faults = flap_leader(seed, restarts_successor);
+        CHECK(faults.twice / 1ms <= 5000);
+        CHECK(faults.wrong_record / 1ms <= 5000);
+        runs_without_role += one_if(faults.nowhere > 5s);
+    }
+    // A restarted successor may lose the hold, while its last notice counts for another 30 s.
+    CHECK(runs_without_role <= (restarts_successor ? 1 + all.size() / 50 : 0));
 }
 
 TEST_CASE("View leader: a follower that moves keeps naming its leader") {

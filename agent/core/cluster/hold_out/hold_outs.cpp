@@ -193,6 +193,14 @@ void HoldOuts::update_own_hold(TimePoint now, Output& out) {
                                describe(hold->reason) + " (see `muster doctor`)"});
 }
 
+// A peer that has restarted and meets this agent first would otherwise take it for the leader.
+std::vector<HeldTime> HoldOuts::export_holds(TimePoint now) const {
+    std::vector<HeldTime> holds = damper_.export_holds(now);
+    if (own_hold() && own_hold()->until > now)
+        holds.push_back({name_, own_hold()->until - now});
+    return holds;
+}
+
 // A decoding error is ignored here because Cluster::merge_user_state() reports it.
 void HoldOuts::import_holds(TimePoint now, BytesView bytes) {
     if (bytes.empty())

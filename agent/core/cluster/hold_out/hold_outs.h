@@ -58,6 +58,8 @@ public:
     TimePoint next_deadline() const;
     void sweep(TimePoint now) { damper_.sweep(now); }
 
+    // Returns the holds that a joining peer should adopt.
+    std::vector<HeldTime> export_holds(TimePoint now) const;
     const FlapDamper& damper() const { return damper_; }
     const std::optional<OwnHold>& own_hold() const { return own_hold_.hold(); }
 
