@@ -57,14 +57,14 @@ TEST_CASE("StartPhase: each situation serves what the manual says") {
     }
     SECTION("new, with its seed down, also after a restart") {
         start({0}, {1});
-        check("", "", StartPhase::Searching);
+        check("", "", StartPhase::Unanswered);
         sim.restart(0);
-        check("", "", StartPhase::Searching);
+        check("", "", StartPhase::Unanswered);
     }
     SECTION("invited, without seeds and without a host list") {
         sim.config(0).identity = hosts::Identity{"n0", test::key_of('h', swim::max_key_size)};
         start({0}, {});
-        check("", "", StartPhase::Searching);
+        check("", "", StartPhase::Unanswered);
     }
     SECTION("new, with two of three seeds up, and then rebooted alone") {
         start({0, 1}, hosts);

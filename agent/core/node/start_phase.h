@@ -1,5 +1,6 @@
-// StartPhase says whether a node has found its cluster (docs/internals/addresses.md, "When an agent
-// is ready"). Losing members never takes a node back to an earlier phase. Pure.
+// The states through which a node finds its cluster, and what it may answer in each of them
+// (docs/internals/start.md). start_phase.cpp has the table of both, and JoinCoordinator feeds it
+// the events. Losing members is no event, so a node that has a view keeps it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -9,19 +10,34 @@ namespace muster {
 enum class StartPhase : std::uint8_t {
     Searching,          // waits for a seed, or for the cluster that has invited it
     Returning,          // has no seed to wait for, but looks for the members of its previous run
+    Unanswered,         // is new, and has reached no seed within startup_period
     AloneAfterRestart,  // has been in a cluster, and has reached nobody within startup_period
-    NewCluster,         // has no seed to wait for, and remembers no running member
-    Joined,             // has received another member's state
+    NewCluster,         // has no seed to wait for, and expects no other member
+    Joined,             // has merged another member's state, including its Lamport clocks
 };
 
-// Returns true once the node's view is as good as waiting can make it.
-constexpr bool has_view(StartPhase phase) {
-    return phase != StartPhase::Searching && phase != StartPhase::Returning;
-}
+// What the node knows of its cluster from its previous run.
+enum class StartOrigin : std::uint8_t {
+    New,       // knows no other member
+    Survivor,  // knows that all other members are gone (see knows_who_is_gone())
+    Member,    // knows members that may be running
+};
 
+enum class StartEvent : std::uint8_t {
+    NoSeeds,      // it has no seeds, or they have resolved to no address but its own
+    Timeout,      // startup_period has passed
+    StateMerged,  // a push/pull with another member is complete, whichever side began it
+};
+
+// Returns the phase that follows an event. Every run begins in StartPhase::Searching.
+StartPhase next_phase(StartPhase phase, StartEvent event, StartOrigin origin);
+
+// Returns true while an answer from the node's view would be premature. This lasts for at most
+// startup_period. Meanwhile the node picks its leader as if its saved members were alive.
+bool is_looking(StartPhase phase);
+// Returns true once the node's view is as good as waiting can make it. Readiness depends on this.
+bool has_view(StartPhase phase);
 // Returns true if the node knows who runs in its cluster, and so whether that has voters.
-constexpr bool knows_cluster(StartPhase phase) {
-    return phase == StartPhase::NewCluster || phase == StartPhase::Joined;
-}
+bool knows_cluster(StartPhase phase);
 
 }  // namespace muster

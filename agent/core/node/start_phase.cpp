@@ -1,0 +1,81 @@
+#include "agent/core/node/start_phase.h"
+
+namespace muster {
+
+namespace {
+
+// What a node may answer from. Each level includes those before it.
+enum class Knowledge : std::uint8_t {
+    Nothing,
+    Itself,   // it may serve its own service instances, and no longer presumes any member alive
+    View,     // it is ready, and takes the members that it has not reached for failed
+    Cluster,  // it may also conclude that there are no voters or no settings
+};
+
+struct PhaseRules {
+    Knowledge knowledge;
+    StartPhase after_no_seeds;
+    StartPhase after_timeout;
+};
+
+// StartEvent::StateMerged leads from every phase to Joined. The origin affects only the other
+// transitions.
+PhaseRules rules_of(StartPhase phase, StartOrigin origin = StartOrigin::New) {
+    using Phase = StartPhase;
+    // Seeds are not the only way back, so a member without any still waits for its peers.
+    const bool is_member = origin == StartOrigin::Member;
+    // A node that has been in a cluster stops waiting, or the first host to boot after a power cut
+    // would never become ready. A new node must not, because its empty view would pass for the
+    // cluster's.
+    const bool is_new = origin == StartOrigin::New;
+    switch (phase) {
+        case Phase::Searching:
+            return {.knowledge = Knowledge::Nothing,
+                    .after_no_seeds = is_member ? Phase::Returning : Phase::NewCluster,
+                    .after_timeout = is_new ? Phase::Unanswered : Phase::AloneAfterRestart};
+        case Phase::Returning:
+            return {.knowledge = Knowledge::Nothing,
+                    .after_no_seeds = phase,
+                    .after_timeout = Phase::AloneAfterRestart};
+        case Phase::Unanswered:
+            return {.knowledge = Knowledge::Itself,
+                    .after_no_seeds = Phase::NewCluster,
+                    .after_timeout = phase};
+        case Phase::AloneAfterRestart:
+            return {.knowledge = Knowledge::View,
+                    .after_no_seeds = is_member ? phase : Phase::NewCluster,
+                    .after_timeout = phase};
+        case Phase::NewCluster:
+        case Phase::Joined:
+            break;
+    }
+    return {.knowledge = Knowledge::Cluster, .after_no_seeds = phase, .after_timeout = phase};
+}
+
+}  // namespace
+
+StartPhase next_phase(StartPhase phase, StartEvent event, StartOrigin origin) {
+    switch (event) {
+        case StartEvent::NoSeeds:
+            return rules_of(phase, origin).after_no_seeds;
+        case StartEvent::Timeout:
+            return rules_of(phase, origin).after_timeout;
+        case StartEvent::StateMerged:
+            break;
+    }
+    return StartPhase::Joined;
+}
+
+bool is_looking(StartPhase phase) {
+    return rules_of(phase).knowledge == Knowledge::Nothing;
+}
+
+bool has_view(StartPhase phase) {
+    return rules_of(phase).knowledge >= Knowledge::View;
+}
+
+bool knows_cluster(StartPhase phase) {
+    return rules_of(phase).knowledge == Knowledge::Cluster;
+}
+
+}  // namespace muster
