@@ -13,9 +13,9 @@ constexpr Duration leave_grace = std::chrono::seconds(2);
 constexpr Duration for_good_grace = std::chrono::seconds(5);
 // How long hooks may keep running after the leave.
 constexpr Duration hooks_grace = std::chrono::seconds(5);
-// How long the journal may take to write the last events, and to read them for the watches.
-constexpr Duration watches_grace = std::chrono::seconds(2);
-constexpr Duration watches_poll_interval = std::chrono::milliseconds(5);
+// How long the last events may take to reach the journal, the watches and the other members.
+constexpr Duration events_grace = std::chrono::seconds(2);
+constexpr Duration events_poll_interval = std::chrono::milliseconds(5);
 
 }  // namespace
 
@@ -77,7 +77,7 @@ void Shutdown::on_left() {
 void Shutdown::wait_for_hooks() {
     leave_deadline_ = never;
     hook_deadline_ = loop_.now() + hooks_grace;
-    watch_deadline_ = loop_.now() + watches_grace;
+    event_deadline_ = loop_.now() + events_grace;
     hooks_.stop_batching();
     // The client that requested the shutdown must get its reply first.
     maybe_exit_later();
@@ -97,14 +97,26 @@ bool Shutdown::are_watches_behind() const {
     return journal_.last_error().empty() && (!journal_.is_idle() || journal_.has_watch_reads());
 }
 
+// The next run spreads the user events that it finds in the journal. Any others must be gossiped
+// now, if there is a member to receive them. A leave has already taken long enough for that.
+bool Shutdown::would_restart_lose_events() const {
+    const bool is_stored = !journal_.path().empty() && journal_.last_error().empty();
+    if (leaving_ || is_stored)
+        return false;
+    const NodeStats stats = driver_.node().stats();
+    return stats.event_queue > 0 && stats.alive > 1;
+}
+
 void Shutdown::maybe_exit(TimePoint now) {
     next_poll_ = never;
     if (hook_deadline_ == never || (hooks_.is_busy() && now < hook_deadline_))
         return;
-    if (now < watch_deadline_ && are_watches_behind()) {
-        next_poll_ = now + watches_poll_interval;
+    if (now < event_deadline_ && (are_watches_behind() || would_restart_lose_events())) {
+        next_poll_ = now + events_poll_interval;
         return;
     }
+    if (would_restart_lose_events())
+        log_.warn("exiting with user events that are not stored; some members may miss them");
     hook_deadline_ = never;
     on_exit_();
 }

@@ -32,9 +32,10 @@ public:
 
     // Exits if the leave or the resignation has timed out. Returns whether it did.
     bool exit_if_overdue(TimePoint now);
-    // Exits once all hooks have finished and the watches have been sent the last events, or their
-    // grace periods have expired. Unfinished deliveries stay in the outbox and run after the next
-    // start. Does nothing unless shutdown waits for hooks.
+    // Exits once all hooks have finished, the watches have been sent the last events and the user
+    // events that a restart would lose have been gossiped, or their grace periods have expired.
+    // Unfinished deliveries stay in the outbox and run after the next start. Does nothing unless
+    // shutdown waits for hooks.
     void maybe_exit(TimePoint now);
     // Calls maybe_exit() in a later iteration of the loop.
     void maybe_exit_later();
@@ -50,6 +51,7 @@ private:
     Duration lease() const;
     void wait_for_hooks();
     bool are_watches_behind() const;
+    bool would_restart_lose_events() const;
 
     EventLoop& loop_;
     NodeDriver& driver_;
@@ -63,8 +65,8 @@ private:
     bool restarting_ = false;
     TimePoint leave_deadline_ = never;
     TimePoint hook_deadline_ = never;
-    TimePoint watch_deadline_ = never;
-    TimePoint next_poll_ = never;  // of the journal, while watches are behind
+    TimePoint event_deadline_ = never;
+    TimePoint next_poll_ = never;  // while the exit waits for events
 };
 
 }  // namespace muster
