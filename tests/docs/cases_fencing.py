@@ -43,6 +43,22 @@ def a_retried_run_spares_a_host_that_has_returned_and_a_crash_is_fenced_once(hos
     check_equal(fenced(hosts), [f"{name} fences n3" for name in SURVIVORS], "the calls for a crash")
 
 
+@scene("place 3 invited")
+def a_host_that_is_removed_during_the_wait_is_fenced_and_so_is_the_next(hosts):
+    hosts.must("n1", "touch /mnt/fenced")
+    hosts.write("n1", "/usr/local/bin/fence", FENCE)
+    hosts.write("n1", "/etc/muster/conf.d/fence.toml", block("hooks.md", "Fence a failed host"))
+    hosts.must("n1", "chmod +x /usr/local/bin/fence; muster reload")
+    for runs, removal in enumerate(("force-leave", "force-leave --prune"), 1):
+        hosts.perform("kill n3")
+        hosts.until("n1", "muster hooks status --json | jq -e '.running > 0'", 90)
+        hosts.must("n1", f"muster {removal} n3")
+        hosts.until("n1", f"muster hooks status --json | jq -e '.done == {runs} and .failed == 0'", 90)
+        check_equal(fenced(hosts), ["n1 fences n3"] * runs, f"the calls after {removal}")
+        hosts.perform("start n3")
+        hosts.until("n1", "muster wait --members 3 --timeout 1s")
+
+
 @scene("place 2 invited")
 def an_error_of_the_wait_fences_no_host(hosts):
     script = tomllib.loads(block("hooks.md", "Fence a failed host"))["hook"][0]["shell"]
@@ -57,7 +73,8 @@ def an_error_of_the_wait_fences_no_host(hosts):
     def check_spared(status, what):
         check_equal((status, fenced(hosts)), (1, []), what)
 
-    check_spared(hosts.run("n1", hook("--help"))[0], "a name that looks like an option")
+    check_equal((hosts.run("n1", hook("n1"))[0], fenced(hosts)), (0, []), "a host that is alive")
+    check_spared(hosts.run("n1", hook("''"))[0], "a name that the command rejects")
     hosts.perform("pause n1")
     check_spared(hosts.run("n1", hook("n2"))[0], "an agent that does not answer")
     hosts.perform("go-on n1")
@@ -72,4 +89,5 @@ def an_error_of_the_wait_fences_no_host(hosts):
     check_spared(int(hosts.must("n1", "cat /mnt/status")), "an agent that crashes during the wait")
 
     hosts.must("n1", hook("n2"))
-    check_equal(fenced(hosts), ["n1 fences n2"], "the calls after a timeout")
+    hosts.must("n1", hook("--help"))  # It is taken for the name of a removed host, and not for an option.
+    check_equal(fenced(hosts), ["n1 fences --help", "n1 fences n2"], "the calls after a timeout")
