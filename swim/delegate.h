@@ -13,7 +13,8 @@ namespace muster::swim {
 struct Departure {
     Endpoint endpoint;
     std::uint32_t incarnation = 0;
-    bool has_left = false;  // also if an operator forced it to
+    bool has_left = false;          // also if an operator forced it to
+    bool has_leave_intent = false;  // a member that only changes its address sends none
 };
 
 class Delegate {

@@ -50,4 +50,10 @@ Verdict judge_about_self(KnownState known, UpdateKind kind, std::uint32_t incarn
     return Verdict::Ignore;
 }
 
+Verdict judge_leave(KnownState known, std::uint32_t incarnation) {
+    if (known.state == State::Dead && incarnation > known.incarnation)
+        known.state = State::Alive;
+    return judge(known, UpdateKind::Dead, incarnation);
+}
+
 }  // namespace muster::swim

@@ -6,7 +6,7 @@
 // memberlist adds two exceptions. A dead or left entry accepts only an alive update with a higher
 // incarnation. A suspect keeps the incarnation at which it was first suspected. muster adds a
 // third: a suspect or dead update at the maximum incarnation is ignored unless the entry already
-// has that incarnation.
+// has that incarnation. judge_leave() has muster's other exception.
 //
 // swim/membership.cpp checks addresses, versions and name reclaiming first.
 #pragma once
@@ -42,6 +42,10 @@ struct KnownState {
 
 // Returns how to handle an update about another member.
 Verdict judge(KnownState known, UpdateKind kind, std::uint32_t incarnation);
+
+// Like judge() for a member's own dead message, but a higher incarnation also overrides a dead
+// entry. It shows that the member has run since its failure.
+Verdict judge_leave(KnownState known, std::uint32_t incarnation);
 
 // Returns how to handle an update about this node. `same` means that an alive update matches our
 // metadata and versions. `leaving` means that we have announced a leave, so a dead update is

@@ -38,6 +38,22 @@ TEST_CASE("Precedence: updates about a peer follow the table of states and incar
     CHECK(judge(held, claim, held_incarnation + 1) == higher);
 }
 
+TEST_CASE("Precedence: a leave overrides a failure only with a higher incarnation") {
+    using enum Verdict;
+    const auto [state, equal, higher] = GENERATE(table<State, Verdict, Verdict>({
+        {State::Alive, Apply, Apply},
+        {State::Suspect, Apply, Apply},
+        {State::Dead, Ignore, Apply},
+        {State::Left, Ignore, Ignore},
+    }));
+    const KnownState held{state, held_incarnation};
+    CAPTURE(static_cast<int>(state));
+    CHECK(judge_leave(held, held_incarnation - 1) == Ignore);
+    CHECK(judge_leave(held, held_incarnation) == equal);
+    CHECK(judge_leave(held, held_incarnation + 1) == higher);
+    CHECK(judge_leave(held, UINT32_MAX) == Ignore);
+}
+
 TEST_CASE("Precedence: an irrefutable update applies only to a member at that incarnation") {
     constexpr std::uint32_t highest = 0xFFFFFFFFU;
     const UpdateKind claim = GENERATE(UpdateKind::Suspect, UpdateKind::Dead);

@@ -44,6 +44,7 @@ struct Member {
     TimePoint prune_at = never;     // when a pending prune erases it
     std::uint32_t incarnation = 0;  // from the last SWIM event
     bool restored = false;          // loaded from the snapshot and not confirmed since
+    bool has_leave_intent = false;  // since its last join; an inferred intent does not count
 };
 
 // Returns the status that users see.
