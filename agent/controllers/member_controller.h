@@ -25,7 +25,7 @@ public:
           health_(health) {}
 
     std::uint64_t index() const override { return node().index(); }
-    void list(std::vector<MemberView>& out) const override { node().members(out); }
+    void list(std::vector<MemberView>& out) const override { driver_.reported_members(out); }
     const Bytes& self() const override { return node().name(); }
     const cluster::Tags& tags() const override { return node().tags(); }
     bool is_held_out(const Bytes& name) const override;

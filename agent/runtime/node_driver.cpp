@@ -7,6 +7,11 @@ namespace muster {
 NodeDriver::NodeDriver(EventLoop& loop, std::function<void(Effects)> sink)
     : loop_(loop), sink_(std::move(sink)) {}
 
+void NodeDriver::restore_status_times(const history::MemberSnapshot& recorded) {
+    const TimePoint now = loop_.now();
+    status_times_.restore(now, loop_.clock().wall(now), recorded);
+}
+
 // ---- Reading ----
 
 std::vector<MemberView> NodeDriver::members() const {
@@ -15,9 +20,21 @@ std::vector<MemberView> NodeDriver::members() const {
     return all;
 }
 
+void NodeDriver::reported_members(std::vector<MemberView>& out) const {
+    node_->members(out);
+    for (MemberView& member : out) {
+        if (member.status != cluster::Status::Alive)
+            continue;
+        const history::MemberState state = history::member_state_of(member.status, member.suspect);
+        member.since = status_times_.since(member.name, state).value_or(member.since);
+    }
+}
+
 history::MemberSnapshot NodeDriver::member_snapshot() const {
+    std::vector<MemberView> all;
+    reported_members(all);
     history::MemberSnapshot snapshot;
-    for (const MemberView& member : members()) {
+    for (const MemberView& member : all) {
         history::MemberEntry entry;
         entry.state = history::member_state_of(member.status, member.suspect);
         entry.endpoint = member.endpoint;
@@ -38,6 +55,12 @@ events::Reachability NodeDriver::reachability() const {
 
 // ---- Inputs ----
 
+void NodeDriver::apply(Effects&& effects) {
+    for (const MemberEvent& event : effects.events)
+        status_times_.observe(loop_.now(), event);
+    sink_(std::move(effects));
+}
+
 Result<void> NodeDriver::apply(Result<Effects>&& effects) {
     if (!effects)
         return effects.error();
@@ -48,7 +71,7 @@ Result<void> NodeDriver::apply(Result<Effects>&& effects) {
 void NodeDriver::tick(TimePoint now) {
     node_->set_wall(now, Duration(loop_.clock().wall(now)));
     if (now >= node_->next_deadline())
-        sink_(node_->tick(now));
+        apply(node_->tick(now));
 }
 
 // The node assigns a query's Lamport time at once and reports it in the same effects.

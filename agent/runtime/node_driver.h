@@ -17,6 +17,7 @@
 #include "agent/core/node/node.h"
 #include "agent/features/events/reachability.h"
 #include "agent/features/history/member_snapshot.h"
+#include "agent/features/history/status_times.h"
 #include "agent/runtime/event_loop.h"
 #include "swim/base/result.h"
 
@@ -34,6 +35,8 @@ public:
     // Creates the node. Every method but has_node() requires this.
     void create_node(const NodeConfig& config) { node_.emplace(config); }
     bool has_node() const { return node_.has_value(); }
+    // Takes the history's members from before this start. Call it before the first input.
+    void restore_status_times(const history::MemberSnapshot& recorded);
 
     // ---- Reading ----
 
@@ -41,6 +44,8 @@ public:
     // The snapshotter needs this because taking a snapshot clears the node's list of changes.
     Node& node_for_snapshot() { return *node_; }
     std::vector<MemberView> members() const;
+    // Lists the members for clients and hooks. Each `since` agrees with the history.
+    void reported_members(std::vector<MemberView>& out) const;
     history::MemberSnapshot member_snapshot() const;
     events::Reachability reachability() const;
     election::LeaderStatus leader() const { return node_->leader(loop_.now()); }
@@ -98,7 +103,7 @@ private:
         else
             return node_->call(now, method, std::forward<Arguments>(arguments)...);
     }
-    void apply(Effects&& effects) { sink_(std::move(effects)); }
+    void apply(Effects&& effects);
     Result<void> apply(Result<Effects>&& effects);
 
     // Calls the callback that waits for this reply, if there is one. The callback may make new
@@ -116,6 +121,7 @@ private:
     EventLoop& loop_;
     const std::function<void(Effects)> sink_;
     std::optional<Node> node_;
+    history::StatusTimes status_times_;
 
     RequestId last_request_ = 0;
     std::map<RequestId, AnyCallback> pending_;

@@ -6,4 +6,5 @@ muster_test(history_tests
     leader_tracker_test.cpp
     lock_events_test.cpp
     member_rows_test.cpp
+    status_times_test.cpp
     LIBS muster_history)
