@@ -22,7 +22,7 @@ namespace muster {
 class LeaderController final : public api::LeaderBackend, public StatusSource {
 public:
     LeaderController(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices,
-                     const HealthMonitor& health);
+                     const HealthMonitor& health, EventRecorder& recorder);
 
     // Loads election.state into `config`, before the node is created from it.
     // REQUIRES: `directory` is locked by this process, or empty.
@@ -66,6 +66,7 @@ private:
     Log& log_;
     NoticeLog& notices_;
     const HealthMonitor& health_;
+    EventRecorder& recorder_;
     election::Config config_;
     bool is_named_after_host_ = false;
     std::optional<TimePoint> writing_since_;

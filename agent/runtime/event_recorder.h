@@ -4,13 +4,16 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "agent/features/events/event_bus.h"
 #include "agent/features/events/log_lines.h"
 #include "agent/features/history/change.h"
 #include "agent/features/history/instance_tags.h"
 #include "agent/features/history/job_event_limiter.h"
+#include "agent/features/history/leader_note.h"
 #include "agent/features/history/leader_tracker.h"
 #include "agent/features/history/lock_event_limiter.h"
 #include "agent/platform/log/log.h"
@@ -27,12 +30,16 @@ public:
         : driver_(driver), log_(log), notices_(notices), journal_(journal), bus_(bus) {}
 
     void record_start(const std::string& version);
+    // Notes that the agent is exiting, unless it has not started.
+    void record_stop();
     // Takes the member events of one input of the node.
     void record(const std::vector<MemberEvent>& member_events);
     // Only logs, because the journal records this failure itself.
     void log_inferred_failure(const history::Change& failure);
     // Records `unfenced-leader` if it is due. Call in each tick, and after a request.
     void record_leader();
+    // Notes the leader that a lookup has just found, or that it has found none.
+    void record_lookup() { note_leader(driver_.leader(), /*is_current=*/true); }
     history::LeaderTracker& leader_tracker() { return leader_tracker_; }
     // Records the service events of the member's extra instances.
     void record(const data::Change& change);
@@ -53,7 +60,11 @@ public:
     bool record(TimePoint now, history::Kind kind, const locks::ClaimJob& claim);
 
 private:
-    history::LeaderTracker::View leader_view() const;
+    history::LeaderTracker::View leader_view(const election::LeaderStatus& status) const;
+    void note_leader(const election::LeaderStatus& status, bool is_current);
+    bool shows_leader_is_gone(const election::LeaderStatus& status,
+                              const std::vector<MemberEvent>& member_events) const;
+    void append_leader_event(history::Change change);
     void record(const MemberEvent& event, history::Change change);
     std::optional<Bytes> extras_of(BytesView member) const;
     void record_instance_tags(const Bytes& member);
@@ -68,6 +79,10 @@ private:
     events::MemberLines member_lines_;
     Endpoint own_address_;  // in the last event about this agent
     history::LeaderTracker leader_tracker_;
+    std::optional<history::LeaderNote> note_;  // the last one; nullopt before the start
+    // The journal's ID and its count of lost changes. If either changes, the note may be lost.
+    std::pair<std::string, std::uint64_t> noted_in_;
+    bool has_named_leader_ = false;  // an event of this run has named a leader
     // Only a new incarnation can be a refutation, so the count is read again only then.
     std::uint32_t incarnation_ = 0;
     std::uint64_t refutations_ = 0;

@@ -83,6 +83,14 @@ struct ListMembers final : Command {
             .excludes("--watch");
     }
 
+    static std::string downtime_text(const api::DowntimeInfo& downtime) {
+        const std::string period = "between " + format::to_rfc3339(downtime.from_ns) + " and " +
+                                   format::to_rfc3339(downtime.until_ns);
+        return (downtime.exact ? "this agent was not running " + period
+                               : "this agent may not have been running: it went down " + period) +
+               ". This is the last list that it had before.";
+    }
+
     // The agent filters only its current list.
     Result<api::MembersReply> past_members(const Context& context,
                                            const api::TimeSpec& time) const {
@@ -92,6 +100,8 @@ struct ListMembers final : Command {
         api::MembersAtRequest request;
         api::set_time(time, request);
         Result<api::MembersReply> reply = context.request(commands::members_at, request);
+        if (reply && reply->past.downtime)
+            context.warn(downtime_text(*reply->past.downtime));
         if (reply) {
             std::erase_if(reply->members, [&](const api::MemberInfo& member) {
                 return !compiled->matches(member.name, member.status.text, member.tags) &&

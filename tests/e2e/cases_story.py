@@ -137,7 +137,8 @@ def a_peer_with_another_key_is_found(run):
 def what_moved_in_the_ring_since_then(run):
     cluster = run.cluster()
     agents = cluster.form("muster", "muster")
-    before = wait_until(lambda: [row for row in history(agents[0]) if row.get("to") == "alive"][1:], 10, "two joins")[-1]["seq"]
+    before = wait_until(lambda: [row for row in history(agents[0]) if agents[1].name in row.get("added", ())], 30,
+                        "a ring with both")[-1]["seq"]
     third = cluster.add("muster").start(agents[0])
     cluster.converge()
     done = wait_until(lambda: [d for d in [agents[0].json("ring", "diff", f"--at={before}")] if d["moved"] > 0], 30, "keys that moved")

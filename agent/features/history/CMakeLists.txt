@@ -4,6 +4,7 @@ add_library(muster_history STATIC
     change_record.cpp
     describe.cpp
     explain.cpp
+    leader_note.cpp
     leader_tracker.cpp
     lock_event_limiter.cpp
     lock_tracker.cpp
@@ -14,5 +15,6 @@ add_library(muster_history STATIC
     ring_diff.cpp
     instance_tags.cpp
     service_changes.cpp
+    status_times.cpp
     unreached_members.cpp)
 target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_format muster_ring muster_services)

@@ -22,6 +22,12 @@ constexpr Field user_fields[] = {{Source::Subject, "name", "MUSTER_USER_EVENT"},
 // MUSTER_LEADER and MUSTER_TERM are not listed, because every hook gets them.
 constexpr Field leader_fields[] = {{Source::Subject, "leader", nullptr},
                                    {Source::Number, "term", nullptr}};
+// The reason "restart" marks an event that repeats the last one of the previous run.
+constexpr Field new_leader_fields[] = {{Source::Subject, "leader", nullptr},
+                                       {Source::Number, "term", nullptr},
+                                       {Source::CauseIfAny, "reason", nullptr}};
+constexpr Field unfenced_leader_fields[] = {{Source::Subject, "leader", nullptr},
+                                            {Source::CauseIfAny, "reason", nullptr}};
 constexpr Field ring_fields[] = {{Source::Subject, "ring", "MUSTER_RING"},
                                  {Source::FingerprintBefore, "before", "MUSTER_RING_BEFORE"},
                                  {Source::Fingerprint, "after", "MUSTER_RING_AFTER"}};
@@ -70,7 +76,7 @@ constexpr KindInfo kind_table[] = {
     {Kind::UserEvent, "user", Category::Other, Streams::Serf, user_fields},
     {Kind::LeaderAcquired, "leader-acquired", Category::Leader, Streams::Extended, leader_fields},
     {Kind::LeaderLost, "leader-lost", Category::Leader, Streams::Extended, leader_fields},
-    {Kind::NewLeader, "new-leader", Category::Leader, Streams::Extended, leader_fields},
+    {Kind::NewLeader, "new-leader", Category::Leader, Streams::Extended, new_leader_fields},
     {Kind::QuorumLost, "quorum-lost", Category::Leader, Streams::Extended, leader_fields},
     {Kind::QuorumRegained, "quorum-regained", Category::Leader, Streams::Extended, leader_fields},
     {Kind::Ring, "ring-changed", Category::Other, Streams::ByName, ring_fields},
@@ -90,7 +96,7 @@ constexpr KindInfo kind_table[] = {
     {Kind::ServiceTags, "service-tags", Category::Other, Streams::None, service_tags_fields},
     {Kind::KvChanged, "kv-changed", Category::Other, Streams::None, kv_fields},
     {Kind::UnfencedLeader, "unfenced-leader", Category::Other, Streams::None,
-     std::span(leader_fields).first(1)},
+     unfenced_leader_fields},
     {Kind::HostReadmitted, "host-readmitted", Category::Other, Streams::None, host_fields},
 };
 

@@ -285,6 +285,7 @@ Result<WatchQuery> parse_watch_query(const QueryParams& parameters,
 api::MembersReply filter_members(const api::MembersReply& all, const MembersQuery& query) {
     api::MembersReply filtered;
     filtered.index = all.index;
+    filtered.past = all.past;
     std::copy_if(all.members.begin(), all.members.end(), std::back_inserter(filtered.members),
                  [&](const api::MemberInfo& member) { return matches_query(member, query); });
     return filtered;

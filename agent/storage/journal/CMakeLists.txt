@@ -10,5 +10,6 @@ add_library(muster_journal STATIC
     journal_schema.cpp
     letter_rows.cpp
     outbox_rows.cpp
+    past_rows.cpp
     overtaker_cache.cpp)
 target_link_libraries(muster_journal PUBLIC muster_history muster_store PRIVATE muster_sqlite)

@@ -230,6 +230,20 @@ TEST_CASE("ring-diff: compares with a past ring built from the member history") 
     CHECK(shown.members.size() == 3);
     CHECK_FALSE(shown.since_ns);
     CHECK_FALSE(shown.pending);
+    CHECK(shown.approximate);
+
+    // "old" has failed, but the ring has not changed yet.
+    history::PastSnapshot settling = past;
+    settling.ring = {then.fingerprint(), past.members};
+    settling.members["old"].state = history::MemberState::Failed;
+    world.backend.past_members = settling;
+    const auto in_use = world.ask(commands::ring, RingRequest{.ring = "web", .seq = 9});
+    CHECK(in_use.fingerprint == moved.fingerprint);
+    CHECK_FALSE(in_use.approximate);
+    settling.ring->fingerprint = 1;
+    world.backend.past_members = settling;
+    CHECK(world.ask(commands::ring, RingRequest{.ring = "web", .seq = 9}).approximate);
+    world.backend.past_members = past;
     TestSession conn(world.backend);
     CHECK_THAT(conn.send("{\"Command\":\"ring-diff\",\"Ring\":\"web\",\"Time\":7}\n"),
                Contains("\"Fingerprint\":\"" + std::string(moved.fingerprint) + "\""));

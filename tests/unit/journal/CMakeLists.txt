@@ -8,6 +8,7 @@ muster_test(journal_tests
     journal_test.cpp
     migration_test.cpp
     outbox_test.cpp
+    past_rows_test.cpp
     ring_rows_test.cpp
     sync_test.cpp
     LIBS muster_journal muster_sqlite

@@ -4,6 +4,7 @@
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/cluster/tags/tags.h"
+#include "agent/frontends/api/protocol/members.h"
 
 namespace muster::api {
 
@@ -46,9 +47,23 @@ void write_member(format::Encoder& encoder, const MemberRecord& member) {
 
 void write_members(format::Encoder& encoder, std::span<const MemberRecord> members,
                    std::uint64_t index) {
-    encoder.begin_body(encoder.extended() ? 2 : 1);
+    write_past_members(encoder, members, index, {});
+}
+
+void write_past_members(format::Encoder& encoder, std::span<const MemberRecord> members,
+                        std::uint64_t seq, const PastInfo& past) {
+    const auto optional_field = [&](std::string_view key, const auto& value) {
+        if (value) {
+            encoder.key(key);
+            write_value({.encoder = encoder}, *value);
+        }
+    };
+    encoder.begin_body((encoder.extended() ? 2U : 1U) + (past.downtime ? 1U : 0U) +
+                       (past.leader ? 1U : 0U));
+    optional_field("Downtime", past.downtime);
     if (encoder.extended())
-        encoder.uint_field("Index", index);
+        encoder.uint_field("Index", seq);
+    optional_field("Leader", past.leader);
     encoder.key("Members");
     encoder.begin_list(members.size());
     for (const MemberRecord& member : members)

@@ -12,6 +12,8 @@
 
 namespace muster::api {
 
+struct PastInfo;
+
 // `name` and `tags` are views, so a record must not outlive the member that it was made from.
 struct MemberRecord {
     BytesView name;
@@ -32,5 +34,8 @@ void write_member(format::Encoder& encoder, const MemberRecord& member);
 // Writes the body of a `members` reply. `index` is the view's index.
 void write_members(format::Encoder& encoder, std::span<const MemberRecord> members,
                    std::uint64_t index);
+// Writes the body of a `members-at` reply. `seq` is the last change that it includes.
+void write_past_members(format::Encoder& encoder, std::span<const MemberRecord> members,
+                        std::uint64_t seq, const PastInfo& past);
 
 }  // namespace muster::api

@@ -83,6 +83,8 @@ Keyword<MemberStatus> MemberInfo::shown_status() const {
 void MembersReply::read(RecordReader& reader) {
     read_value(reader, "Index", index);
     read_value(reader, "Members", members);
+    read_value(reader, "Leader", past.leader);
+    read_value(reader, "Downtime", past.downtime);
 }
 
 std::vector<const MemberInfo*> by_name(const std::vector<MemberInfo>& members) {
@@ -103,6 +105,10 @@ std::string to_json(const MembersReply& reply) {
         for (const MemberInfo* member : by_name(reply.members))
             write_member_json(json, *member);
         json.end_list();
+        if (reply.past.leader)
+            json_field(json, "leader", reply.past.leader);
+        if (reply.past.downtime)
+            json_field(json, "downtime", reply.past.downtime);
     });
 }
 

@@ -51,10 +51,13 @@ struct RingReply {
     std::vector<Bytes> joining = {};
     std::vector<Bytes> leaving = {};
     std::vector<Member> members = {};
+    bool approximate = false;  // a past ring differs from the one that was in use
 
     Fields fields() {
         return {{"Ring", "ring", ring},
                 {"Fingerprint", "fingerprint", fingerprint},
+                {"Approximate", "approximate", approximate,
+                 Field::OmitIfEmpty | Field::JsonOmitIfEmpty},
                 {"Since", "since", since_ns, Field::Timestamp},
                 {"Algorithm", "algorithm", algorithm},
                 {"Vnodes", "vnodes", vnodes},

@@ -242,6 +242,22 @@ components:
       properties:
         index: {type: integer}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
+        leader:
+          type: object
+          description: "With `at`: the leader that this agent reported then. Absent if it has no record of that."
+          required: [name, term]
+          properties:
+            name: {type: string, nullable: true, description: "Null if the agent knew of no leader"}
+            name_base64: {type: string}
+            term: {type: integer, nullable: true}
+        downtime:
+          type: object
+          description: "With a time in `at`: the agent went down in this period, and the members are those from before it"
+          required: [from, until, exact]
+          properties:
+            from: {type: string, format: date-time}
+            until: {type: string, format: date-time}
+            exact: {type: boolean, description: "False after a crash, which may have happened at any time in the period"}
     Instance:
       type: object
       required: [service, id, member, addr, port, weight, healthy, reason, suspect]
@@ -505,6 +521,7 @@ components:
       properties:
         ring: {type: string}
         fingerprint: {$ref: "#/components/schemas/Fingerprint"}
+        approximate: {type: boolean, description: "Present if a past ring differs from the one that the agent used then"}
         since: {type: string, format: date-time, nullable: true, description: "Null for a past ring"}
         algorithm: {type: string}
         vnodes: {type: integer}
@@ -632,8 +649,8 @@ components:
         omitted: {type: integer, description: "ring-changed: changed members beyond the 8 that the three lists name. lock-acquired: earlier holds that were not recorded. kv-changed: changed settings beyond those in `keys`."}
         reason:
           type: string
-          enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved, expired, unavailable, revoked, unlocked]
-          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable. Lock events: how the hold ended."
+          enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved, expired, unavailable, revoked, unlocked, restart]
+          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable. Lock events: how the hold ended. new-leader, unfenced-leader: restart if a restarted agent repeats the event."
     ExpiredChanges:
       type: object
       required: [gap]
