@@ -17,9 +17,13 @@ export async function ask(path, {patience = 10, aborted = null} = {}) {
     const signals = [AbortSignal.timeout(patience * 1000)];
     if (aborted)
         signals.push(aborted);
-    const response = await fetch(path, {signal: AbortSignal.any(signals), cache: "no-store"});
+    const unreachable = () => {
+        throw Object.assign(new Error("the agent does not respond"), {unreachable: true});
+    };
+    const response = await fetch(path, {signal: AbortSignal.any(signals), cache: "no-store"}).catch(unreachable);
     note_time(response);
-    const body = await response.json();
+    // A proxy in front of a stopped agent does not respond in JSON.
+    const body = await response.json().catch(unreachable);
     if (!response.ok) {
         const error = new Error(body.error ?? `the agent returned HTTP status ${response.status}`);
         error.refused = response.status < 500;
@@ -36,6 +40,20 @@ export function escaped(name, base64) {
 }
 
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+const connection = new EventTarget();
+// Call when the agent responds again after a failure.
+export const reconnected = () => connection.dispatchEvent(new Event("reconnect"));
+export const on_reconnect = (listener, options = {}) => connection.addEventListener("reconnect", listener, options);
+
+// Like pause(), but ends early when the agent responds again, so that no error outlasts the outage.
+export function pause_until_reconnect(ms) {
+    const waiting = new AbortController();
+    return new Promise((resolve) => {
+        on_reconnect(resolve, {signal: waiting.signal});
+        setTimeout(resolve, ms);
+    }).then(() => waiting.abort());
+}
 
 // While nobody looks at it the page asks for nothing: a browser has few connections for one agent,
 // and other windows may need them.

@@ -1,9 +1,8 @@
 // The summary, the suspicions and the leader: small, and drawn anew.
-import {now} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
 import * as services from "./services.js";
-import {last_leader, members_shown, ring_shown, state, suspicion_of} from "./state.js";
-import {by_whom, duration, moment, plural, shown, status_of, statuses, term_of, why} from "./words.js";
+import {age_of, members_shown, ring_shown, state, suspicion_of, time_shown} from "./state.js";
+import {by_whom, duration, plural, shown, status_of, statuses, why} from "./words.js";
 
 // ---- the summary ----
 
@@ -35,23 +34,20 @@ export function draw_summary() {
     put("suspect", "Suspect", count("suspect"), counts.suspect ? "doubt" : "");
     put("failed", "Failed", count("failed"), counts.failed ? "bad" : "");
     put("left", "Left or leaving", `${status_of("left").sign} ${(counts.left + counts.leaving).toLocaleString("en")}`);
-    put("leader", "Leader", leader_words(), !state.past && state.leader && !state.leader.leader ? "bad" : "");
+    put("leader", "Leader", leader_words(), leader_shown()?.name === null ? "bad" : "");
     put("quorum", "Quorum", quorum_words(), has_quorum() === false ? "bad" : "");
     put("ring", "Ring", ring_words(), !state.past && state.ring?.pending ? "doubt" : "");
     put("services", "Services", ...services.summary());
-    const trouble = counts.failed ? `${counts.failed} failed` : counts.suspect ? `${counts.suspect} suspect` : "";
-    document.title = `${state.past ? "PAST, " : ""}${trouble ? trouble + ", " : ""}muster${state.node ? ` on ${shown(state.node)}` : ""}`;
 }
 
+// {name, term}, as the agent reports it now or reported it then. Undefined: that is not known.
+const leader_shown = () => (state.past ? state.past.leader : state.leader ? {name: state.leader.leader, term: state.leader.term} : undefined);
+
 function leader_words() {
-    if (state.past) {
-        const change = last_leader();
-        return change ? `${shown(change.leader)}, term ${change.term}` : "unknown";
-    }
-    const {leader} = state;
+    const leader = leader_shown();
     if (!leader)
         return "unknown";
-    return leader.leader === null ? "✕ none" : shown(leader.leader) + (leader.term !== null ? `, term ${leader.term}` : "");
+    return leader.name === null ? "✕ none" : shown(leader.name) + (leader.term !== null ? `, term ${leader.term}` : "");
 }
 
 const has_quorum = () =>
@@ -78,7 +74,7 @@ function ring_words() {
 }
 
 export const pending_ms = () =>
-    Math.max(0, (state.ring.pending_ms ?? 0) - (performance.now() - state.ring.heard_at));
+    Math.max(0, (state.ring.pending_ms ?? 0) - age_of(state.ring));
 
 // ---- who suspects whom ----
 
@@ -104,7 +100,7 @@ function suspicion(member) {
     return el("li", {}, el("span", {class: "sign", "aria-hidden": "true"}, statuses.suspect.sign), " ",
               el("bdi", {class: "name"}, shown(member.name)),
               accusers.length ? [" is suspected by ", el("bdi", {}, accusers.join(", "))] : " is suspected",
-              change ? el("span", {class: "hint"}, ` (${why(change)}), for ${duration((state.past?.time ?? now()) - Date.parse(change.time))}`) : null);
+              change ? el("span", {class: "hint"}, ` (${why(change)}), for ${duration(time_shown() - Date.parse(change.time))}`) : null);
 }
 
 // ---- the leader ----
@@ -116,7 +112,7 @@ let drawn = "";
 export function draw_leader() {
     const place = by_id("leader");
     const {leader} = state;
-    const key = JSON.stringify([state.past?.seq, leader && {...leader, lease_ms: leader.lease_ms > 0, age_ms: 0, heard_at: 0}]);
+    const key = JSON.stringify(state.past ? [state.past.leader] : [false, leader && {...leader, lease_ms: leader.lease_ms > 0, age_ms: 0, heard_at: 0}]);
     if (key !== drawn) {
         drawn = key;
         lease = null;
@@ -126,9 +122,10 @@ export function draw_leader() {
 }
 
 function past_leader() {
-    const change = last_leader();
-    return [el("p", {}, change ? `${shown(change.leader)} became leader${term_of(change)} at ${moment(change.time)} UTC.`
-                               : "The loaded history shows no leader at that time."),
+    const {leader} = state.past;
+    const text = !leader ? "This agent has no record of the leader at that time."
+        : leader.name === null ? "This agent knew of no leader at that time." : `The leader was ${leader_words()}.`;
+    return [el("p", {}, el("bdi", {}, text)),
             el("p", {class: "hint"}, "Leases and voters are shown only in the live view.")];
 }
 
@@ -160,7 +157,7 @@ function parts_of(leader) {
 export function run_lease() {
     if (!lease || !state.leader)
         return;
-    const left = Math.max(0, state.leader.lease_ms - (performance.now() - state.leader.heard_at));
+    const left = Math.max(0, state.leader.lease_ms - age_of(state.leader));
     longest = Math.max(longest, state.leader.lease_ms);
     lease.bar.value = left / longest;
     set_text(lease.text, `${(left / 1000).toFixed(1)} s left`);

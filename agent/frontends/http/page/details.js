@@ -1,12 +1,12 @@
 // One member: what is known of it, and why it is as it is.
-import {ask, escaped, now} from "./agent.js";
+import {ask, escaped, on_reconnect} from "./agent.js";
 import {by_id, el} from "./dom.js";
 import {locks_of} from "./locks.js";
 import {data_section} from "./member-data.js";
 import {address, role_finder, round_trip} from "./member-list.js";
 import {focus_on} from "./member-table.js";
 import {health_of, instances_on} from "./services.js";
-import {failures, id_of, members_shown, ring_shown, state} from "./state.js";
+import {failures, id_of, members_shown, ring_shown, state, time_shown} from "./state.js";
 import {user_tags} from "./tags.js";
 import {name_in, navigate, view} from "./view.js";
 import {render, tag_button} from "./widgets.js";
@@ -22,6 +22,7 @@ let show_history = () => {};
 
 export function start(history_of) {
     show_history = history_of;
+    on_reconnect(() => (asked = ""));
     by_id("details-close").addEventListener("click", close);
     document.addEventListener("keydown", (event) => {
         if (event.key === "Escape" && open && !event.defaultPrevented && event.target.type !== "search")
@@ -72,7 +73,7 @@ function facts(member) {
     const locks = locks_of(open);
     const rows = [
         ["Status", `${status_of(member.status).sign} ${member.status}`],
-        ["Since", member.since ? `${moment(member.since)} UTC (${duration((state.past?.time ?? now()) - Date.parse(member.since))})` : "unknown"],
+        ["Since", member.since ? `${moment(member.since)} UTC (${duration(time_shown() - Date.parse(member.since))})` : "unknown"],
         held ? ["Held out", held.until ? `until ${moment(held.until)} UTC` : "while it is suspected"] : null,
         member.drained ? ["Drained", "yes (it gives up its ring keys and avoids leadership)"] : null,
         roles.length ? ["Election", roles.join(", ")] : null,
@@ -122,7 +123,7 @@ async function explain(member) {
     try {
         told = await ask(`v1/explain?member=${escaped(member.name, member.name_base64)}`);
     } catch (error) {
-        told = {error: error.message};
+        told = {error: `Cannot explain this member: ${error.message}`};
     }
     if (open !== id || asked !== wanted)
         return;

@@ -1,5 +1,5 @@
 // The history: followed as it is written, and shown as a list.
-import {ask, pause, seen} from "./agent.js";
+import {ask, pause, pause_until_reconnect, seen} from "./agent.js";
 import {arrange, by_id, coalesced, el, set_text} from "./dom.js";
 import {id_of, state} from "./state.js";
 import {go_to_change, reload as reload_past} from "./time-travel.js";
@@ -17,6 +17,7 @@ let limit = step;
 let problem = "";
 let stale = true;       // what is here is of another journal, or has a hole
 const items = new Map();
+const view_error = el("p", {class: "error", role: "alert"});  // moves to the change that was last clicked
 
 export function start(on_change) {
     told = on_change;
@@ -31,8 +32,10 @@ export function start(on_change) {
     by_id("history-more").addEventListener("click", show_more);
     by_id("changes").addEventListener("click", (event) => {
         const seq = Number(event.target.closest("button")?.dataset.seq);
-        if (seq)
-            go_to_change(seq);
+        if (!seq)
+            return;
+        event.target.closest("li").append(view_error);
+        go_to_change(seq, {error_place: view_error});
     });
 }
 
@@ -58,7 +61,7 @@ export async function follow() {
         } catch (error) {
             problem = error.message;
             draw();
-            await pause(3000);
+            await pause_until_reconnect(3000);
         }
     }
 }

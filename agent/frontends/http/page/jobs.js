@@ -1,9 +1,8 @@
 // The jobs panel: each job of `muster once`, with its last period and the member that claimed it.
-import {now} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
 import {LeaderListing} from "./leader-listing.js";
 import {draw_expanded} from "./paging.js";
-import {id_of} from "./state.js";
+import {id_of, present} from "./state.js";
 import {member_link, placeholder, render} from "./widgets.js";
 import {duration, moment, plural, shown} from "./words.js";
 
@@ -31,7 +30,7 @@ export const follow = (on_change) => listing.follow(on_change);
  * @returns {HTMLElement}
  */
 function job_item(job) {
-    const remaining = Date.parse(job.end) - now();
+    const remaining = Date.parse(job.end) - present();
     const period = remaining > 0 ? `period ends in ${duration(remaining)}` : `period ended ${duration(-remaining)} ago`;
     return el("li", {class: "item"},
               el("p", {class: "item-head"},

@@ -20,6 +20,7 @@ import {is_internal, is_trouble} from "./words.js";
  * @property {string} id The member's ID.
  * @property {string} name
  * @property {Mark[]} marks One for each change, in order.
+ * @property {boolean} was_down True if the member was failed when the period began.
  * @property {number} rank Lanes with a lower rank are more important.
  */
 
@@ -42,17 +43,35 @@ function kind_of(change) {
 }
 
 /**
- * Sorts the period's changes into one lane for each member, and a list of those about the whole cluster.
- * Members that failed come first, and members that only joined come last.
+ * Returns the IDs and names of the members that were failed at `time`.
  * @param {Change[]} changes
+ * @param {Member[]} members The current ones. They cover the failures that precede the loaded changes.
+ * @param {number} time
+ * @returns {[string, string][]}
+ */
+function down_at(changes, members, time) {
+    const last_events = new Map(changes.filter((change) => is_of_member(change) && Date.parse(change.time) < time)
+        .map((change) => [id_of(change, "member"), change]));
+    return [
+        ...[...last_events].filter(([, change]) => change.to === "failed").map(([id, change]) => [id, change.member]),
+        ...members.filter((member) => member.status === "failed" && Date.parse(member.since ?? "") < time).map((member) => [id_of(member), member.name]),
+    ];
+}
+
+/**
+ * Sorts the period's changes into one lane for each member, and a list of those about the whole cluster.
+ * A member that was down throughout has a lane too. Members that failed come first, and members that only
+ * joined come last.
+ * @param {Change[]} changes
+ * @param {Member[]} members
  * @param {Period} period
  * @returns {{cluster: Mark[], lanes: Lane[]}}
  */
-export function build_lanes(changes, period) {
+export function build_lanes(changes, members, period) {
     /** @type {Mark[]} */
     const cluster = [];
     /** @type {Map<string, Lane>} */
-    const lanes = new Map();
+    const lanes = new Map(down_at(changes, members, period.start).map(([id, name]) => [id, {id, name, marks: [], was_down: true, rank: ranks.failed}]));
     for (const change of changes) {
         const mark = {change, time: Date.parse(change.time), kind: kind_of(change)};
         if (is_internal(change) || mark.time < period.start || mark.time > period.end)
@@ -62,7 +81,7 @@ export function build_lanes(changes, period) {
             continue;
         }
         const id = id_of(change, "member");
-        const lane = lanes.get(id) ?? {id, name: change.member, marks: [], rank: Infinity};
+        const lane = lanes.get(id) ?? {id, name: change.member, marks: [], was_down: false, rank: Infinity};
         lane.marks.push(mark);
         lane.rank = Math.min(lane.rank, ranks[mark.kind]);
         lanes.set(id, lane);
@@ -98,7 +117,7 @@ export function with_absent_members(members, changes) {
 export function spans_of(lane, period) {
     const events = lane.marks.filter((mark) => is_of_member(mark.change));
     if (events.length === 0)
-        return [];
+        return lane.was_down ? [{status: "failed", start: period.start, end: period.end}] : [];
     const status = (/** @type {string | undefined} */ name, /** @type {Change["tags"]} */ tags) =>
         (name === "alive" && is_drained(tags) ? "drained" : (name ?? "none"));
     const {from, tags, tags_before} = events[0].change;

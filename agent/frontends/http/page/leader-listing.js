@@ -1,5 +1,5 @@
 // A list that only the leader has, such as the locks or the jobs.
-import {ask, pause, seen} from "./agent.js";
+import {ask, pause, pause_until_reconnect, seen} from "./agent.js";
 import {state} from "./state.js";
 import {shown} from "./words.js";
 
@@ -43,7 +43,7 @@ export class LeaderListing {
                 this.#error = /** @type {Error} */ (failure).message;
             }
             on_change();
-            await pause(poll_interval_ms);
+            await pause_until_reconnect(poll_interval_ms);
         }
     }
 

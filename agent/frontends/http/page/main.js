@@ -1,8 +1,9 @@
 // The page: asks the agent, and has the parts drawn. What is asked for, and how often:
 // the members as soon as they change, the history as it is written, who leads each second, the
 // rings when something moves, round trips now and then; and nothing while nobody looks.
-import {ask, now, pause, seen, while_seen} from "./agent.js";
+import {ask, on_reconnect, pause, pause_until_reconnect, seen, while_seen} from "./agent.js";
 import * as cluster from "./cluster.js";
+import * as connection from "./connection.js";
 import * as details from "./details.js";
 import {announce, by_id, coalesced, el, set_text} from "./dom.js";
 import * as history from "./history.js";
@@ -13,6 +14,7 @@ import * as map from "./map.js";
 import * as filters from "./member-filters.js";
 import * as members from "./member-table.js";
 import * as ring from "./ring.js";
+import * as ring_owners from "./ring-owners.js";
 import * as services from "./services.js";
 import {id_of, state} from "./state.js";
 import * as time_travel from "./time-travel.js";
@@ -20,10 +22,11 @@ import * as timeline from "./timeline.js";
 import * as trace from "./trace.js";
 import {navigate, view, watch_view} from "./view.js";
 import * as widgets from "./widgets.js";
-import {moment, sentence, shown} from "./words.js";
+import {is_internal, sentence, shown} from "./words.js";
 
 function draw_now() {
     set_text(by_id("node"), shown(state.node) || "the agent");
+    connection.draw();
     cluster.draw_summary();
     time_travel.draw();
     timeline.draw();
@@ -37,6 +40,7 @@ function draw_now() {
     cluster.draw_suspicions();
     cluster.draw_leader();
     ring.draw();
+    ring_owners.draw();
     map.draw();
     details.draw();
 }
@@ -60,43 +64,21 @@ function on_view() {
 
 // ---- the connection ----
 
-let answered_at = 0;  // by the agent's clock
-let lost = true;
-
-function heard() {
-    answered_at = now();
-    if (!lost)
-        return;
-    lost = false;
-    const place = by_id("connection");
-    set_text(place, "✓ Live");
-    place.dataset.state = "live";
-}
-
-function unheard(error) {
-    const place = by_id("connection");
-    if (!lost || place.dataset.state === "wait") {
-        const since = answered_at ? ` since ${moment(new Date(answered_at).toISOString()).slice(11)} UTC` : "";
-        set_text(place, `✕ No response from the agent${since}${error.refused ? `: ${shown(error.message)}` : ""}. The page may be out of date. Retrying.`);
-        place.dataset.state = "lost";
-    }
-    lost = true;
-}
-
 // Calls `turn` again and again while somebody looks; it gives the milliseconds to its next turn.
-async function repeat(turn, after_failure = 2000) {
+async function repeat(source, turn) {
     for (;;) {
         await seen();
         const looking = while_seen();
-        let next = after_failure;
+        const signal = AbortSignal.any([looking.signal, connection.while_connected()]);
+        let next = 0;
         try {
-            next = await turn(looking.signal);
-            heard();
+            next = await turn(signal);
+            connection.note_reply(source);
         } catch (error) {
-            if (looking.signal.aborted)
-                next = 0;
-            else
-                unheard(error);
+            if (!signal.aborted) {
+                connection.note_failure(source, error);
+                next = 1000;
+            }
         }
         looking.abort();
         await pause(next);
@@ -105,13 +87,9 @@ async function repeat(turn, after_failure = 2000) {
 
 // ---- what is asked ----
 
-let index = null;  // of the view that is shown; null: whatever it is now
-
 async function turn_members(aborted) {
-    const path = index === null ? "v1/members" : `v1/members?index=${index}&wait=20s`;
-    index = null;  // unless it is answered
-    const reply = await ask(path, {patience: 30, aborted});
-    index = reply.index;
+    const reply = await (connection.is_awaited("members") ? ask("v1/members", {aborted})
+        : ask(`v1/members?index=${state.index}&wait=20s`, {patience: 30, aborted}));
     state.members = reply.members;
     state.index = reply.index;
     // On a narrow screen, the details that the URL names are below the table.
@@ -156,6 +134,7 @@ async function ask_ring() {
             draw();
         } catch (error) {
             state.ring = null;  // the connection's state is told by others
+            draw();
             if (error.refused && name === view.ring)
                 navigate({ring: ""}, {replace: true});  // the URL names a ring that this agent does not have
         }
@@ -172,21 +151,19 @@ async function ask_past_ring() {
     try {
         past.ring = await ask(ring.path_of("v1/ring", {at: past.seq}));
     } catch (error) {
+        past.ring = null;
         past.ring_error = error.message;
     }
     if (state.past === past)
         draw();
 }
 
-// Rings that the history names, beside the first one.
+let ring_names = [];  // of all configured rings
+
 function offer_rings() {
     const choice = by_id("ring-name");
-    const names = new Set(state.changes.filter((each) => each.event === "ring-changed" && !each.ring_base64).map((each) => each.ring));
-    names.add(state.ring.ring);
-    for (const name of names) {
-        if (![...choice.options].some((each) => each.value === name))
-            choice.append(el("option", {value: name}, shown(name)));
-    }
+    const names = [...new Set([...ring_names, state.ring.ring])].sort();
+    widgets.render(choice, names.map((name) => el("option", {value: name}, shown(name))));
     choice.value = state.ring.ring;
     by_id("ring-choice").hidden = choice.options.length < 2;
 }
@@ -195,24 +172,30 @@ function offer_rings() {
 async function follow_ring() {
     for (;;) {
         await seen();
+        ring_names = await ask("v1/info").then((info) => Object.keys(info.ring_members ?? {}), () => ring_names);
         await ask_ring();
-        await pause(state.ring?.pending ? 1000 : 10000);
+        await pause_until_reconnect(state.ring?.pending ? 1000 : 10000);
     }
 }
 
-async function turn_trips(aborted) {
-    const reply = await ask("v1/coordinates", {aborted});
-    state.node = reply.node;
-    state.trips = new Map(reply.members.filter((each) => each.rtt_ms !== null && each.name !== reply.node)
-                              .map((each) => [id_of(each), each.rtt_ms]));
-    state.places = new Map(reply.members.filter((each) => each.place_ms).map((each) => [id_of(each), each.place_ms]));
-    draw();
-    return 15000;
+async function follow_trips() {
+    for (;;) {
+        await seen();
+        const reply = await ask("v1/coordinates").catch(() => null);
+        if (reply) {
+            state.node = reply.node;
+            state.trips = new Map(reply.members.filter((each) => each.rtt_ms !== null && each.name !== reply.node)
+                                      .map((each) => [id_of(each), each.rtt_ms]));
+            state.places = new Map(reply.members.filter((each) => each.place_ms).map((each) => [id_of(each), each.place_ms]));
+            draw();
+        }
+        await pause_until_reconnect(reply ? 15000 : 2000);
+    }
 }
 
 function on_change(change) {
     if (change) {
-        if (/^(member-(join|leave|failed|suspect|cleared)|new-leader|quorum-|members-)/.test(change.event))
+        if (!is_internal(change) && /^(member-(join|leave|failed|suspect|cleared)|new-leader|quorum-|members-)/.test(change.event))
             announce(sentence(change));
         if (change.event === "ring-changed")
             ask_ring();
@@ -246,6 +229,12 @@ function theme() {
 // ---- the beginning ----
 
 theme();
+// A hidden page gets no animation frames, but its title is visible.
+connection.start(() => {
+    connection.draw();
+    draw();
+});
+on_reconnect(ask_past_ring);
 details.start(history.show_member);
 widgets.start(details.show);
 filters.start();
@@ -262,15 +251,16 @@ time_travel.start(() => {
     draw_now();
 });
 ring.start();
+ring_owners.start();
 map.start(details.show);
 by_id("ring-name").addEventListener("change", (event) => navigate({ring: event.target.value}));
 by_id("ring-more").addEventListener("toggle", draw);
 watch_view(on_view);
 on_view();
-repeat(turn_members);
-repeat(turn_leader);
+repeat("members", turn_members);
+repeat("leader", turn_leader);
 follow_ring();
-repeat(turn_trips);
+follow_trips();
 history.follow();
 trace.follow();
 services.follow(draw);

@@ -70,7 +70,7 @@ export function data_section(member, redraw) {
     const {copy, error} = loaded;
     const title = el("h3", {}, "Data");
     if (!copy)
-        return error ? [title, el("p", {class: "error"}, shown(error))] : [];
+        return error ? [title, el("p", {class: "error"}, `Cannot read the data: ${shown(error)}`)] : [];
     const keys = Object.keys(copy.data).sort();
     const notes = [copy.stale ? "This agent lacks the member's latest data." : "",
                    keys.length > max_keys ? `muster data list shows all ${plural(keys.length, "key")}.` : ""];

@@ -1,6 +1,6 @@
 // Filters, sorts and groups the members as the view specifies. Does not touch the document.
 import {failing_text} from "./failing.js";
-import {failures, id_of, last_leader, members_shown, state, suspicion_of} from "./state.js";
+import {failures, id_of, members_shown, state} from "./state.js";
 import {is_service_tag, user_tags} from "./tags.js";
 import {view} from "./view.js";
 import {status_of} from "./words.js";
@@ -51,8 +51,8 @@ export function round_trip(member) {
  * @returns {(member: Member) => string[]}
  */
 export function role_finder() {
-    const source = state.past ? last_leader() : state.leader;
-    const leader = source?.leader ? id_of(source, "leader") : null;
+    const [source, key] = state.past ? [state.past.leader, "name"] : [state.leader, "leader"];
+    const leader = source?.[key] ? id_of(source, key) : null;
     const voters = new Set(source?.voters?.map((/** @type {object} */ voter) => id_of(voter)));
     return (member) => {
         const id = id_of(member);
@@ -102,12 +102,35 @@ function has_selected_status(member) {
 }
 
 /**
+ * Splits the text of the search field into words. A tag that contains spaces can be typed by itself.
+ * @param {Member[]} members
+ * @returns {string[]}
+ */
+function search_words(members) {
+    const text = view.q.trim();
+    const is_tag = /\s/.test(text) && members.some((member) => user_tags(member.tags).some((tag) => tag.join("=") === text));
+    return is_tag ? [text] : text.split(/\s+/).filter(Boolean);
+}
+
+/**
+ * A word of the form KEY=VALUE must be a whole tag, as if the user had clicked that tag.
+ * @param {Member} member
+ * @param {string[]} tags
+ * @param {string} word
+ * @returns {boolean}
+ */
+function has_word(member, tags, word) {
+    const texts = [member.name, address(member), ...(word.includes("=") ? [] : tags)];
+    return tags.includes(word) || texts.some((text) => text.toLowerCase().includes(word.toLowerCase()));
+}
+
+/**
  * Returns the members that pass all filters.
  * @param {Member[]} members
  * @returns {Member[]}
  */
 export function matching_members(members) {
-    const words = view.q.toLowerCase().split(/\s+/).filter(Boolean);
+    const words = search_words(members);
     return members.filter((member) => {
         if (!has_selected_status(member) || [...view.tags].some(([key, value]) => tag_value(member, key) !== value))
             return false;
@@ -115,8 +138,8 @@ export function matching_members(members) {
         const has_extra = !state.past && extra_instances.has(`${view.service} ${id_of(member)}`);
         if (view.service && !has_extra && !tags.some(([key, value]) => is_service_tag(key, value) && key.split(".")[1] === view.service))
             return false;
-        const text = [member.name, address(member), ...tags.map((tag) => tag.join("="))].join("\n").toLowerCase();
-        return words.every((word) => text.includes(word));
+        const texts = tags.map((tag) => tag.join("="));
+        return words.every((word) => has_word(member, texts, word));
     });
 }
 
@@ -145,7 +168,7 @@ export function sorted_entries() {
         trip: round_trip(member),
         failures: counts.get(id_of(member)) ?? 0,
         failing: failing_text(member),
-        since: Date.parse(suspicion_of(member)?.time ?? member.since ?? "") || 0,
+        since: Date.parse(member.since ?? "") || 0,
         addr: address(member),
         tags: plain_tags(member),
     }));

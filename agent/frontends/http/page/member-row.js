@@ -1,7 +1,6 @@
 // One row of the member table. A row is updated in place, so the focus and selected text survive a redraw.
-import {now} from "./agent.js";
 import {el, set_text} from "./dom.js";
-import {state} from "./state.js";
+import {state, time_shown} from "./state.js";
 import {url_of, view} from "./view.js";
 import {badge, member_link, render, tag_button} from "./widgets.js";
 import {duration, milliseconds, moment, status_of} from "./words.js";
@@ -63,7 +62,7 @@ export class MemberRow {
         trip.toggleAttribute("data-empty", entry.trip === null);
         set_text(failures, `${exact_failures ? "" : "≥ "}${entry.failures}`);
         failures.toggleAttribute("data-empty", entry.failures === 0);
-        set_text(since, entry.since ? duration((state.past?.time ?? now()) - entry.since) : "–");
+        set_text(since, entry.since ? duration(time_shown() - entry.since) : "–");
         since.title = entry.since ? `since ${moment(new Date(entry.since).toISOString())} UTC` : "";
         set_text(addr, entry.addr);
         this.#update_tags(entry.tags);

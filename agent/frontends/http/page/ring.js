@@ -1,6 +1,6 @@
 // The ring, drawn as one: what part of the keys each member owns, by zones. The table beneath says
 // the same, and is what a screen reader is sent to.
-import {ask} from "./agent.js";
+import {ask, on_reconnect} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
 import {pending_ms} from "./cluster.js";
 import {id_of, members_shown, ring_shown, state} from "./state.js";
@@ -41,7 +41,7 @@ export function draw() {
     by_id("ring-ask").hidden = !ring || !!state.past;
     draw_agreement();
     if (!ring) {
-        const why = state.past?.ring_error ?? "Waiting for the agent.";
+        const why = state.past?.ring_error ? `Cannot show the ring: ${state.past.ring_error}` : "Waiting for the agent.";
         if (drawn !== why)
             place.replaceChildren(el("p", {class: "quiet"}, shown(why)));
         drawn = why;
@@ -49,10 +49,10 @@ export function draw() {
     }
     const standing = new Map(members_shown().map((member) => [id_of(member), member]));
     const members = ring.members.map((member) => ({...member, marks: marks(ring, member, standing)}));
-    const key = JSON.stringify([state.past?.seq, ring.ring, ring.fingerprint, ring.pending, ring.joining, ring.leaving, ring.held_out, members.map((m) => m.marks)]);
+    const key = JSON.stringify([state.past?.seq, ring.ring, ring.fingerprint, ring.approximate, ring.pending, ring.joining, ring.leaving, ring.held_out, members.map((m) => m.marks)]);
     if (key !== drawn) {
         drawn = key;
-        place.replaceChildren(...picture(ring, members), ...about_to_move(ring), legend(ring, members), ...apart(ring, members));
+        place.replaceChildren(...picture(ring, members), ...about_to_move(ring), ...caveat(ring), legend(ring, members), ...apart(ring, members));
         by_id("ring-table").replaceChildren();
     }
     // Long, and closed at first.
@@ -75,6 +75,7 @@ let agreement = null;  // {fingerprint, status} or {fingerprint, error}
 let asking = false;
 
 export function start() {
+    on_reconnect(() => (agreement = null));
     by_id("ring-agree").addEventListener("click", async () => {
         if (asking)
             return;
@@ -200,6 +201,9 @@ function about_to_move(ring) {
                ring.leaving.length ? `. Leaving: ${names(ring.leaving)}` : "",
                ring.joining.length ? `. Joining: ${names(ring.joining)}` : "", ".")];
 }
+
+const caveat = (ring) => (ring.approximate
+    ? [el("p", {class: "moving-note"}, "This ring is built from the members of that time. It differs from the one that the agent used then.")] : []);
 
 function apart(ring, members) {
     const marked = members.filter((each) => each.marks.length);

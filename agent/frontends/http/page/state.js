@@ -1,4 +1,4 @@
-// What the page knows, and questions about it. One object, written by main.js, history.js and time-travel.js.
+// What the page knows, and questions about it. One object, written by main.js, connection.js, history.js and time-travel.js.
 import {now} from "./agent.js";
 
 export const state = {
@@ -6,7 +6,8 @@ export const state = {
     members: [],        // as they are now
     index: null,        // of that member list
     known: false,       // they have been told once
-    past: null,         // what is looked at instead: {seq, time, members}, and ring once it has come
+    past: null,         // what is looked at instead: {seq, time, members, leader, downtime}, and ring once it has come
+    stale_since: null,  // while the agent does not respond: when it last did, or 0
     trips: new Map(),   // id -> milliseconds, from this agent
     places: new Map(),  // id -> [x, y] on the map, in milliseconds
     leader: null,       // with heard_at: performance.now()
@@ -25,6 +26,13 @@ export const is_of_member = (change) => change.event.startsWith("member-") && "m
 export const members_shown = () => (state.past ? state.past.members : state.members);
 export const ring_shown = () => (state.past ? state.past.ring : state.ring);
 
+// The latest time of which the page knows. It stands still while the agent does not respond.
+export const present = () => state.stale_since || now();
+// The time that the members are from. Durations end there.
+export const time_shown = () => (state.past?.downtime ? Date.parse(state.past.downtime.from) : state.past?.time ?? present());
+// Milliseconds since `reply` arrived, for what counts down between two replies.
+export const age_of = (reply) => (state.stale_since === null ? performance.now() - reply.heard_at : 0);
+
 const day = 24 * 3600 * 1000;
 
 // How often each has failed in the 24 hours before the moment that is looked at. `whole`: the
@@ -39,7 +47,7 @@ export function failures() {
 let counted = null;
 function count_failures() {
     const counts = new Map();
-    const since = (state.past?.time ?? now()) - day;
+    const since = time_shown() - day;
     let first = state.past ? state.changes.findLastIndex((change) => change.seq <= state.past.seq) + 1 : state.changes.length;
     while (first > 0 && Date.parse(state.changes[first - 1].time) >= since) {
         const change = state.changes[--first];
@@ -51,20 +59,12 @@ function count_failures() {
 }
 
 // The last change of a kind up to the moment that is looked at; undefined: it is not among those here.
-export function last_change(wanted) {
+function last_change(wanted) {
     const end = state.past?.seq ?? Infinity;
     return state.changes.findLast((change) => change.seq <= end && wanted(change));
 }
 
-// What the history says of the leader at the moment that is looked at.
-export const last_leader = () => {
-    const leader = last_change((each) => each.event === "new-leader");
-    const quorum = last_change((each) => each.event.startsWith("quorum-"));
-    return quorum?.event === "quorum-lost" && quorum.seq > leader?.seq ? undefined : leader;
-};
-
-// That by which a member came to be suspected: its status is older, since it counts as alive. Undefined:
-// it is not suspected, or that is not among the changes here.
+// The change by which a member came to be suspected. Undefined: it is not suspected, or that change is not loaded.
 export function suspicion_of(member) {
     if (member.status !== "suspect")
         return undefined;

@@ -7,6 +7,7 @@ import {describe_past, go_live, go_to_time, step} from "./time-travel.js";
 
 // The page fetches a past view only once the slider has rested for this long.
 const debounce_ms = 120;
+const action = {gesture: "slider"};
 
 const slider = /** @type {HTMLInputElement} */ (by_id("slider"));
 /** @type {?Period} */
@@ -19,7 +20,7 @@ export function start() {
         const time = Number(slider.value);
         const at_present = period?.live && time >= period.end;
         clearTimeout(timer);
-        timer = setTimeout(() => (at_present ? go_live("slider") : go_to_time(time, "slider")), debounce_ms);
+        timer = setTimeout(() => (at_present ? go_live(action) : go_to_time(time, action)), debounce_ms);
     });
     slider.addEventListener("pointerdown", () => (dragging = true));
     for (const name of ["pointerup", "pointercancel"])
@@ -29,7 +30,7 @@ export function start() {
         if (!direction || event.altKey || event.ctrlKey || event.metaKey)
             return;
         event.preventDefault();
-        step(direction, "slider");
+        step(direction, action);
     });
 }
 

@@ -1,10 +1,17 @@
 // Shows the cluster as it was at a past time. Sets `state.past` to match the view's `at`.
-import {ask, now, pause, seen} from "./agent.js";
+import {ask, now, on_reconnect, pause_until_reconnect, seen} from "./agent.js";
 import {announce, by_id, set_text} from "./dom.js";
 import {state} from "./state.js";
 import {parse_time} from "./time-spec.js";
 import {navigate, view} from "./view.js";
-import {moment, sentence, shown} from "./words.js";
+import {is_internal, moment, sentence, shown} from "./words.js";
+
+/**
+ * How the user has asked for a view.
+ * @typedef {object} Action
+ * @property {string} [gesture] See navigate().
+ * @property {HTMLElement} [error_place] Where an error appears. By default, that is above the timeline.
+ */
 
 const retry_ms = 2000;
 
@@ -17,25 +24,42 @@ let last_request = 0;   // replies to earlier requests are ignored
  * @type {?number}
  */
 let pending_seq = null;
+/** @type {?{place: HTMLElement, is_final: boolean}} */
+let shown_error = null;
 
 /** @param {() => void} listener Called after `state.past` has changed. */
 export function start(listener) {
     on_move = listener;
+    on_reconnect(() => shown_error?.is_final || clear_error());
     by_id("past-live").addEventListener("click", () => go_live());
-    by_id("past-earlier").addEventListener("click", () => step(-1));
-    by_id("past-later").addEventListener("click", () => step(1));
+    by_id("past-earlier").addEventListener("click", () => step(-1, {error_place: by_id("past-error")}));
+    by_id("past-later").addEventListener("click", () => step(1, {error_place: by_id("past-error")}));
     by_id("moment-form").addEventListener("submit", (/** @type {Event} */ event) => {
         event.preventDefault();
         const time = Date.parse(`${/** @type {HTMLInputElement} */ (by_id("moment")).value}Z`);
         if (Number.isNaN(time))
-            show_error("Enter a date and a time.");
+            show_error("Enter a date and a time.", true);
         else
             go_to(timestamp(time));
     });
 }
 
-/** @param {string} text */
-const show_error = (text) => set_text(by_id("moment-error"), shown(text));
+function clear_error() {
+    if (shown_error)
+        set_text(shown_error.place, "");
+    shown_error = null;
+}
+
+/**
+ * @param {string} text
+ * @param {boolean} is_final False if the error goes when the agent responds again.
+ * @param {HTMLElement} [place]
+ */
+function show_error(text, is_final, place = by_id("moment-error")) {
+    clear_error();
+    shown_error = {place, is_final};
+    set_text(place, shown(text));
+}
 
 /**
  * @param {number} time
@@ -75,8 +99,8 @@ async function fetch_at_change(seq, recorded) {
         throw refusal("That change belongs to a different history. The agent has a new journal, or the URL is from another agent.");
     if (!change)
         throw refusal("The history has no such change.");
-    const {members} = await ask(`v1/members?at=${seq}`);
-    return {at: `${change.seq}@${change.time}`, seq: change.seq, time: Date.parse(change.time), members, change};
+    const {members, leader} = await ask(`v1/members?at=${seq}`);
+    return {at: `${change.seq}@${change.time}`, seq: change.seq, time: Date.parse(change.time), members, leader, change};
 }
 
 /**
@@ -86,16 +110,23 @@ async function fetch_at_change(seq, recorded) {
  */
 async function fetch_at_time(at) {
     // This request validates `at`. Its response also sets now() to the agent's clock.
-    const {index: seq, members} = await ask(`v1/members?at=${encodeURIComponent(at)}`);
+    const reply = await ask(`v1/members?at=${encodeURIComponent(at)}`).catch((error) => {
+        if (!error.refused)
+            throw error;
+        return {refusal: refusal(error.message.replace("parameter 'at': ", ""))};
+    });
     const time = parse_time(at, now());
     if (time > now() + 5000)
         throw refusal("That time is in the future.");
+    if (reply.refusal)
+        throw reply.refusal;
+    const {index: seq, members, leader, downtime} = reply;
     if (!Number.isNaN(time) && !/^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$/.test(at))
         return fetch_at_time(timestamp(time));
     const change = await fetch_change(seq);
     if (!change)
         throw refusal("The history has no such change.");
-    return {at, seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, change};
+    return {at, seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, leader, downtime, change};
 }
 
 /**
@@ -123,22 +154,24 @@ function set_past(past) {
 /**
  * Shows a past view and then puts it in the URL. After an error the page stays where it was.
  * @param {string} at
- * @param {string} [gesture] See navigate().
+ * @param {Action} [action]
  */
-async function go_to(at, gesture = "") {
+async function go_to(at, {gesture = "", error_place = by_id("moment-error")} = {}) {
     const request = ++last_request;
     pending_seq = /^\d+$/.test(at) ? Number(at) : null;
-    show_error("");
+    clear_error();
     try {
         const past = await fetch_past(at);
         if (request !== last_request)
             return;
         set_past(past);
         navigate({at: loaded_at}, {gesture});
-    } catch (error) {
+    } catch (failure) {
         if (request !== last_request)
             return;
-        show_error(/** @type {Error} */ (error).message);
+        const error = /** @type {Error & {refused?: boolean}} */ (failure);
+        show_error(`Cannot show the past: ${error.message}`, Boolean(error.refused), error_place);
+        error_place.scrollIntoView({block: "nearest"});
     }
     pending_seq = null;
 }
@@ -156,18 +189,18 @@ export async function sync() {
         const past = at ? await fetch_past(at) : null;
         if (request !== last_request)
             return;
-        show_error("");
+        clear_error();
         set_past(past);
         navigate({at: loaded_at}, {replace: true});
     } catch (failure) {
         if (request !== last_request)
             return;
         const error = /** @type {Error & {refused?: boolean}} */ (failure);
-        show_error(`Cannot show the cluster at ${at}: ${error.message}`);
+        show_error(`Cannot show the cluster at ${at}: ${error.message}`, Boolean(error.refused));
         requested_at = loaded_at;
         if (error.refused)
             return navigate({at: loaded_at}, {replace: true});
-        await pause(retry_ms).then(seen);
+        await pause_until_reconnect(retry_ms).then(seen);
         if (request === last_request)
             sync();
     }
@@ -182,47 +215,51 @@ export function reload() {
     sync();
 }
 
-/** @param {string} [gesture] */
-export function go_live(gesture = "") {
+/** @param {Action} [action] */
+export function go_live({gesture = ""} = {}) {
     ++last_request;
     pending_seq = null;
-    show_error("");
+    clear_error();
     navigate({at: ""}, {gesture});
 }
 
 /**
  * Shows the cluster after a change. A change that has not happened yet selects the live view.
  * @param {number} seq
- * @param {string} [gesture]
+ * @param {Action} [action]
  */
-export function go_to_change(seq, gesture = "") {
+export function go_to_change(seq, action = {}) {
     if (seq > state.newest)
-        go_live(gesture);
+        go_live(action);
     else
-        go_to(String(Math.max(seq, state.oldest)), gesture);
+        go_to(String(Math.max(seq, state.oldest)), action);
 }
 
 /**
  * Shows the cluster at a point of the timeline. A point before the loaded history selects its first change.
  * @param {number} time
- * @param {string} [gesture]
+ * @param {Action} [action]
  */
-export function go_to_time(time, gesture = "") {
+export function go_to_time(time, action = {}) {
     const first = state.changes[0];
     const has_older = first?.seq > state.oldest;
     if (first && !has_older && time <= Date.parse(first.time) + 1)
-        go_to_change(first.seq, gesture);
+        go_to_change(first.seq, action);
     else
-        go_to(timestamp(Math.round(time)), gesture);
+        go_to(timestamp(Math.round(time)), action);
 }
 
 /**
- * Moves to the previous or the next change.
+ * Moves to the previous or the next change that the history lists.
  * @param {number} direction -1 or 1.
- * @param {string} [gesture]
+ * @param {Action} [action]
  */
-export function step(direction, gesture = "") {
-    go_to_change((pending_seq ?? state.past?.seq ?? state.newest + 1) + direction, gesture);
+export function step(direction, action = {}) {
+    const unlisted = new Set(state.changes.filter(is_internal).map((change) => change.seq));
+    let seq = (pending_seq ?? state.past?.seq ?? state.newest + 1) + direction;
+    while (unlisted.has(seq))
+        seq += direction;
+    go_to_change(seq, action);
 }
 
 /**
@@ -234,9 +271,20 @@ export function describe_past() {
     return `${moment(timestamp(time))} UTC, after change ${seq} (${sentence(change)})`;
 }
 
+/**
+ * @param {{from: string, until: string, exact: boolean}} downtime
+ * @returns {string}
+ */
+function describe_downtime({from, until, exact}) {
+    const period = `between ${moment(from)} and ${moment(until)} UTC`;
+    return `${exact ? `This agent was not running ${period}` : `This agent may not have been running: it went down ${period}`}. ` +
+        "The page shows what it last knew before that.";
+}
+
 export function draw() {
     if (!state.past)
         return;
+    set_text(by_id("past-downtime"), state.past.downtime ? describe_downtime(state.past.downtime) : "");
     set_text(by_id("past-when"), describe_past());
     by_id("past-earlier").toggleAttribute("disabled", state.past.seq <= state.oldest);
 }

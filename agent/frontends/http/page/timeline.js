@@ -1,12 +1,11 @@
-// The timeline: a time axis with one lane for the cluster and one for each member that changed.
+// The timeline: a time axis with one lane for the cluster and one for each member that changed or was down.
 //
 // All horizontal positions are SVG percentages, because the Content-Security-Policy forbids inline styles.
-import {now} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
 import {build_lanes, merge_marks, spans_of, with_absent_members} from "./lanes.js";
 import {has_filters, matching_members} from "./member-list.js";
 import {draw_expanded} from "./paging.js";
-import {id_of, members_shown, state} from "./state.js";
+import {id_of, members_shown, present, state} from "./state.js";
 import {choose_period, position, ticks} from "./time-axis.js";
 import * as slider from "./time-slider.js";
 import {go_to_change, go_to_time} from "./time-travel.js";
@@ -66,7 +65,7 @@ export function start(load_older) {
 function advance() {
     if (document.hidden || !period?.live || by_id("timeline-chart").matches(":hover"))
         return;
-    if ((position(period, now()) - 1) * width >= 1)
+    if ((position(period, present()) - 1) * width >= 1)
         draw();
 }
 
@@ -118,7 +117,7 @@ const describe = ({change}) => `${moment(change.time)} UTC: ${sentence(change)}`
 function track(shown_period, marks, spans) {
     const ms_per_pixel = (shown_period.end - shown_period.start) / width;
     const last = marks.at(-1);
-    const label = last ? `${plural(marks.length, "change")}. Last at ${describe(last)}` : "No changes";
+    const label = last ? `${plural(marks.length, "change")}. Last at ${describe(last)}` : spans.length ? "Failed before this period" : "No changes";
     return svg("svg", {class: "track", role: "img", "aria-label": label},
                spans.filter((span) => span.end - span.start >= ms_per_pixel / 2).map((span) => bar(shown_period, span)),
                merge_marks(marks, mark_spacing_px * ms_per_pixel).map((mark) =>
@@ -137,7 +136,7 @@ const lane_item = (label, graphic) => el("li", {class: "lane"}, el("span", {clas
 
 /** @param {Period} shown_period */
 function draw_lanes(shown_period) {
-    const all = build_lanes(state.changes, shown_period);
+    const all = build_lanes(state.changes, state.members, shown_period);
     const matching = has_filters()
         ? new Set(matching_members(with_absent_members(members_shown(), state.changes)).map((member) => id_of(member)))
         : null;
@@ -151,7 +150,9 @@ function draw_lanes(shown_period) {
             lane_item(member_link(lane.id, lane.name), track(shown_period, lane.marks, spans_of(lane, shown_period)))),
         ...(rest.length ? [lane_item(plural(rest.length, "other"), track(shown_period, merged_marks(rest), []))] : []),
     ]);
-    set_text(by_id("timeline-count"), `${plural(lanes.length, matching ? "matching member" : "member")} changed`);
+    const down = lanes.filter((lane) => lane.marks.length === 0).length;
+    set_text(by_id("timeline-count"),
+             `${plural(lanes.length - down, matching ? "matching member" : "member")} changed${down ? `, ${down.toLocaleString("en")} down throughout` : ""}`);
     by_id("lanes-more").hidden = rest.length === 0;
     by_id("lanes-fewer").hidden = count <= initial_lanes + 1;
 }
@@ -184,7 +185,7 @@ function draw_axis(shown_period, first) {
 
 export function draw() {
     // The agent's clock may be slightly ahead of this browser's.
-    const end = Math.max(now(), Date.parse(state.changes.at(-1)?.time ?? "") || 0);
+    const end = Math.max(present(), Date.parse(state.changes.at(-1)?.time ?? "") || 0);
     const first = Date.parse(state.changes[0]?.time ?? "") || end;
     period = choose_period(view.range, {first, now: end, selected: state.past?.time}, period);
     by_id("timeline-chart").toggleAttribute("data-long-names", state.members.some((member) => member.name.length > max_short_name));
