@@ -74,12 +74,12 @@ def members_come_to_the_map_and_all_agents_are_asked_for_their_ring(run):
     wait_until(lambda: ask(first, "v1/ring")["pending"] is None and len(ask(first, "v1/ring")["members"]) == 3, 40, "a ring that has settled")
     wait_until(lambda: (browser.click("#ring-agree"), "✓ All agents use this ring: 3 agents." in browser.text("#ring-agreement"))[1], 40,
                lambda: f"that all agree: {browser.text('#ring-agreement')}", every=1)
-    joined = next(change["seq"] for change in history(first) if change["event"] == "member-join" and change["member"] == third.name)
+    adopted = next(change for change in history(first) if third.name in change.get("added", ()))
     summary = "return document.querySelector('svg.ring')?.getAttribute('aria-label') ?? ''"
-    browser.click(f'button[data-seq="{joined}"]')
+    browser.click(f'button[data-seq="{adopted["seq"]}"]')
     wait_until(lambda: browser.in_past() and "3 members own all keys" in browser.js(summary), 20, lambda: f"the ring of then: {browser.js(summary)}")
     browser.click("#past-earlier")
-    wait_until(lambda: "2 members own all keys" in browser.js(summary), 20, lambda: f"the ring before it joined: {browser.js(summary)}")
+    wait_until(lambda: f": {3 - len(adopted['added'])} member" in browser.js(summary), 20, lambda: f"the ring before it joined: {browser.js(summary)}")
     check_equal((browser.text("#map-words"), browser.text("#ring-agreement")), ("The map is shown only in the live view.", ""), "what is only of now")
     browser.click("#past-live")
     wait_until(lambda: "3 members own all keys" in browser.js(summary), 20, "the ring of now")

@@ -85,7 +85,7 @@ def a_page_whose_agent_is_gone_says_since_when_and_goes_on_once_it_is_back(run):
     first = serving(cluster, data=True).start()
     browser = run.closing(Browser()).open(first, members=1)
     first.kill()
-    said = wait_until(lambda: [t for t in [browser.text("#connection")] if "No response" in t], 20, "that nobody answers")[0]
+    said = wait_until(lambda: [t for t in [browser.text("#stale")] if "No response" in t], 20, "that nobody answers")[0]
     check("since" in said and "UTC" in said and "out of date" in said, said)
     check_equal(faint(browser)[1], [], "text that is too faint")
     check_equal(len(browser.rows()), 1, "what was known stays")

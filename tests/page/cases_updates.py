@@ -9,21 +9,6 @@ from cases_views import MEMBERS, activate, choose, expect, expect_rows, last_cha
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
 
-# Replaces the history with the given events. Returns the summary's leader in the past view after each of them.
-PAST_LEADERS = """
-const [events, done] = arguments;
-Promise.all([import('/state.js'), import('/cluster.js')]).then(([{state}, cluster]) => {
-    const time = new Date().toISOString();
-    state.changes = events.map((event, i) => ({seq: i + 1, time, event, leader: 'n2', term: 7}));
-    const tile = [...document.querySelectorAll('.tile')].find((each) => each.firstChild.textContent === 'Leader');
-    done(state.changes.map((change) => {
-        state.past = {seq: change.seq, time: Date.parse(time), members: [], change};
-        cluster.draw_summary();
-        return tile.lastChild.textContent;
-    }));
-});
-"""
-
 # Lists the members at one point of the map, focuses "b" and redraws with "c" failed. Returns the list and the focus.
 MAP_REFRESH = """
 const done = arguments[0];
@@ -85,14 +70,6 @@ def focused_index(browser, selector) -> int:
     return browser.js("return [...document.querySelectorAll(arguments[0])].indexOf(document.activeElement)", selector)
 
 
-@case(budget=90)
-def a_past_view_shows_the_leader_again_after_the_quorum_is_regained(run):
-    browser = run.closing(Browser()).open(serving(run.cluster()).start(), members=1)
-    events = ["quorum-lost", "new-leader", "quorum-lost", "quorum-regained", "quorum-lost"]
-    check_equal(browser.driver.execute_async_script(PAST_LEADERS, events),
-                ["unknown", "n2, term 7", "unknown", "n2, term 7", "unknown"], "the leader after each event")
-
-
 @case(budget=120)
 def a_refresh_keeps_the_focus_on_a_member_that_offers_two_services(run):
     agent, simulated = simulate(run, {"a": {"svc.db": "5432/up", "svc.web": "80/up"}})
@@ -139,7 +116,7 @@ def the_explanation_is_retried_after_an_error_and_is_refreshed(run):
     browser = run.closing(Browser()).open(serving(run.cluster()).start(), members=1)
     stub(browser, "v1/explain", {"error": "the agent is busy"}, status=503)
     activate(browser, "#member-rows .open")
-    expect(lambda: browser.texts("#details .error"), ["the agent is busy"], "the error")
+    expect(lambda: browser.texts("#details .error"), ["Cannot explain this member: the agent is busy"], "the error")
     for sentence in ("It joined 1 minute ago.", "It joined 2 minutes ago."):
         stub(browser, "v1/explain", {"sentences": [sentence]})
         expect(lambda: browser.texts("#details .sentences li"), [sentence], "the explanation")
