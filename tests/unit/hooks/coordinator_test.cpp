@@ -86,6 +86,72 @@ TEST_CASE("Coordinator: a new leader waits only with a failure that its start ha
     CHECK(line.run_for(20s).empty() != is_inferred);
 }
 
+TEST_CASE("Coordinator: an inferred failure that ends before its call is not reported") {
+    Spec spec = on_leader(GENERATE("member-failed", "member-failed,member-join"));
+    const std::string delay = GENERATE("hold", "batch", "debounce");
+    CAPTURE(delay);
+    spec.batch = delay == "batch" ? 5s : 0s;
+    spec.debounce = delay == "debounce" ? 5s : 0s;
+    Settled line(spec);
+    if (delay == "hold") {
+        line.leader = "";
+        line.see("a", x_joins());
+        line.run_for(10s);
+        line.leader = "a";
+    }
+    line.see("a", after_restart(x_fails()));
+    CHECK(line.run_for(3s).empty());
+    const bool has_ended = GENERATE(false, true);
+    if (has_ended)
+        line.see("a", x_joins());
+    CHECK(line.run_for(20s) == (has_ended ? Calls() : Calls{"a: member-failed x"}));
+}
+
+TEST_CASE("Coordinator: the join after an inferred failure runs if the failure was tried") {
+    Settled line;
+    line['a'].hook_fails = true;
+    line.see("a", after_restart(x_fails()));
+    line.run_for(2s);
+    REQUIRE(line.status('a').failed > 0);
+    line['a'].hook_fails = false;
+    if (GENERATE(false, true))
+        line.start('a');
+    line.see("a", x_joins());
+    CHECK(line.run_for(20s) == Calls{"a: member-join x"});
+}
+
+TEST_CASE("Coordinator: each of a leader's two crashes is reported once") {
+    Spec spec = on_leader(GENERATE("member-failed", "member-failed,member-join"));
+    spec.debounce = GENERATE(0s, 30s);
+    LineScript line(spec, "xyz");
+    line.see("xyz", x_joins());
+    line.run_for(1min);
+    for (int crash = 0; crash < 2; ++crash) {
+        line.kill('x');
+        line.leader = "y";
+        line.see("yz", x_fails());
+        CHECK(line.run_for(1min) == Calls{"y: member-failed x"});
+        line.boot('x');
+        line.leader = "x";
+        line.see("yz", x_joins());
+        CHECK(line.run_for(2s).empty());
+    }
+}
+
+TEST_CASE("Coordinator: a return from before another host's call does not repeat that call") {
+    Settled line;
+    line.see("abc", x_fails());
+    CHECK(line.run_for(10s) == Calls{"a: member-failed x"});
+    line['b'].is_frozen = true;
+    line.see("abc", x_joins());
+    line.see("abc", x_fails());
+    CHECK(line.run_for(20s) == Calls{"a: member-join x", "a: member-failed x"});
+    line.kill('a');
+    line.leader = "b";
+    line['b'].is_frozen = false;
+    CHECK(line.run_for(1min).empty());
+}
+
 TEST_CASE("Coordinator: a standby reports what the leader has missed, but not what it denies") {
     Settled line;
     line.see("bc", deploy());

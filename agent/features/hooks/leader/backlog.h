@@ -21,6 +21,7 @@ public:
         bool is_about_self = false;
         bool may_be_old = false;  // it is untried, and may be older than the hook (assumptions.h)
         TimePoint observed{};     // earlier than `added` if the journal was slow
+        bool is_tried = false;    // a run has started, and may have had an effect even if it failed
         bool is_dead_letter = false;
     };
     struct Topic {

@@ -107,6 +107,7 @@ private:
             AskLeader,
             AskLine,
             Skip,
+            Supersede,      // skip it, because a later item replaces it
             LeaveToLine,    // skip it, because this agent is not a standby
             LeaveToLeader,  // skip it, because a leader without a call log has finished it
         };
@@ -131,6 +132,7 @@ private:
     void load(const history::Change& recorded);
     void regroup();
     void settle(const Item& item, const Decision& decision);
+    void supersede(const Item& item);
     void skip(const Item& item, const std::string& why);
     void log_call(const Observation& seen, bool is_dead_letter);
     bool is_current(const Observation& seen) const;
