@@ -14,11 +14,7 @@ Bytes annex_slot_key(std::size_t slot) {
 }
 
 void Host::persist(const Effects& effects, TimePoint now, Duration interval, Random& random) {
-    constexpr std::size_t max_journaled = 1000;
-    journaled_events.insert(journaled_events.end(), effects.user_events.begin(),
-                            effects.user_events.end());
-    if (journaled_events.size() > max_journaled)
-        journaled_events.erase(journaled_events.begin(), journaled_events.end() - max_journaled);
+    journal.record(effects);
     snapshot_dirty = snapshot_dirty || effects.snapshot_dirty;
     if (!snapshot_dirty || (!effects.left && now < snapshot_due))
         return;

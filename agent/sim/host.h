@@ -11,6 +11,7 @@
 #include "agent/sim/clock.h"
 #include "agent/sim/disk.h"
 #include "agent/sim/event_queue.h"
+#include "agent/sim/journal.h"
 #include "agent/sim/streams.h"
 #include "swim/wire/keyring.h"
 #include "swim/wire/seal.h"
@@ -61,7 +62,7 @@ Bytes election_slot_key(std::size_t slot);
 Bytes annex_slot_key(std::size_t slot);
 
 struct Host {
-    // Persists the effects of one input, as the agent does. `now` is world time. User events are
+    // Persists the effects of one input, as the agent does. `now` is world time. Changes are
     // journaled at once. The snapshot is written at most once per `interval`, so a kill loses the
     // latest changes. A failed write is followed by a full snapshot.
     void persist(const Effects& effects, TimePoint now, Duration interval, Random& random);
@@ -109,9 +110,9 @@ struct Host {
     bool snapshot_dirty = false;          // the node has changes that were not written
     bool needs_full_snapshot = false;     // the last write failed
     TimePoint snapshot_due{};             // earliest world time of the next write
-    std::vector<cluster::IncomingEvent> journaled_events;  // the most recent user events
-    std::vector<Endpoint> seeds;                           // what the resolver returns
-    std::uint64_t resolve_count = 0;                       // number of resolver requests
+    Journal journal;
+    std::vector<Endpoint> seeds;      // what the resolver returns
+    std::uint64_t resolve_count = 0;  // number of resolver requests
     TrafficCounters traffic;
     std::vector<ObservedEvent> events;
     std::vector<NameConflict> conflicts;

@@ -92,7 +92,7 @@ void World::boot(HostId id) {
     host.needs_full_snapshot = false;
     NodeConfig config = host.config;
     config.snapshot = options_.disks ? host.snapshot : std::exchange(host.snapshot, {});
-    config.snapshot.delivered_events = host.journaled_events;
+    host.journal.load(config.snapshot);
     host.node.emplace(std::move(config));
     host.process = ProcessState::Running;
     run_ids_[id] = ++host.run_id;
@@ -564,6 +564,12 @@ void World::step_wall(HostId id, Duration by) {
 void World::copy_disk(HostId from, HostId to) {
     at(to).snapshot = at(from).snapshot;
     at(to).unsynced = at(from).unsynced;
+}
+
+Snapshot& World::stored_snapshot(HostId id) {
+    Host& host = at(id);
+    host.sync(host.unsynced.size());
+    return host.snapshot;
 }
 
 void World::replace_records(HostId id, Disk::Records records) {

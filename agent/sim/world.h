@@ -64,7 +64,9 @@ public:
     // Replaces the snapshot of host `to` with that of host `from`. Does not copy election state.
     void copy_disk(HostId from, HostId to);
     // Deletes the user events that the host's next process would restore.
-    void clear_journal(HostId host) { at(host).journaled_events.clear(); }
+    void clear_journal(HostId host) { at(host).journal = {}; }
+    // Returns the snapshot that the host's next process will load. REQUIRES: it is stopped.
+    Snapshot& stored_snapshot(HostId id);
     void set_socket_buffer(HostId host, std::size_t bytes) { at(host).socket_buffer = bytes; }
     // Crashes the machine. Writes that are not yet durable may be lost.
     void crash(HostId id);

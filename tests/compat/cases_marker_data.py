@@ -131,7 +131,11 @@ def stored_data_of_7fb3540b_keeps_its_record_of_the_identity(run: Run) -> None:
     stored = record()
     check_equal(len(stored), 1, "the rows that the release wrote")
     agent.start().terminate()
-    check_equal(record(), stored, "the rows after a run")
+    # The first run appends one field, a MessagePack `true`, which says that the record covers the whole journal.
+    migrated = [(stored[0][0] + b"\xc3",)]
+    check_equal(record(), migrated, "the rows after a run")
+    agent.start().terminate()
+    check_equal(record(), migrated, "the rows after a second run")
 
 
 # The snapshots of 0.5.5 have no record of the identity.

@@ -1,5 +1,6 @@
 // User events across a change of identity (docs/internals/events.md, "A new identity").
 #include "agent/features/hosts/driver/host_driver.h"
+#include "swim/wire/msgpack.h"
 #include "tests/sim/voters.h"
 #include "tests/support/keys.h"
 
@@ -107,10 +108,36 @@ void race_ahead(Sim& sim, HostId host) {
     }
 }
 
+// Records over 1,000 changes that are not user events, on the host and its live peers.
+void keep_busy(Sim& sim, HostId host) {
+    for (int i = 0; i < 1050; ++i) {
+        REQUIRE(sim.set_tags(host, {{"turn", std::to_string(i)}}));
+        sim.run_for(100ms);
+    }
+}
+
+// Leaves the snapshot as version 0.5.10 does once it has restarted with a busy history: it has
+// forgotten its former events. REQUIRES: the host is stopped.
+void forget_former_events(Sim& sim, HostId host) {
+    Bytes& state = sim.stored_snapshot(host).former_events;
+    swim::Scratch scratch;
+    swim::MsgpackReader in(state, scratch);
+    Bytes older;
+    for (int fingerprint = 0; fingerprint < 2; ++fingerprint) {
+        BytesView bytes;
+        in.read_string(bytes);
+        swim::write_string(bytes, older);
+    }
+    REQUIRE(!in.failed());
+    swim::write_bool(/*withholds_events=*/false, older);
+    swim::write_array(0, older);
+    state = older;
+}
+
 // Returns the payloads of the deploy events that the host has delivered in all of its runs.
 Payloads deployed(const Sim& sim, HostId host) {
     Payloads payloads;
-    for (const cluster::IncomingEvent& event : sim.host(host).journaled_events)
+    for (const cluster::IncomingEvent& event : sim.host(host).journal.user_events())
         if (event.name == "deploy")
             payloads.push_back(event.payload);
     return payloads;
@@ -149,11 +176,11 @@ TEST_CASE("Former events: a host neither brings events into its new cluster nor 
     for (const HostId member : {first.id, second}) {
         CHECK(deployed(sim, member) ==
               Payloads{"earlier", "joined", "restarted", "restarted again"});
-        CHECK(sim.host(member).journaled_events.size() == 4);
+        CHECK(sim.host(member).journal.user_events().size() == 4);
         CHECK(sim.node(member).stats().missed_events == 0);
     }
     CHECK(deployed(sim, host) == Payloads{"former", "joined", "restarted", "restarted again"});
-    CHECK(sim.host(host).journaled_events.back().ltime == 4);
+    CHECK(sim.host(host).journal.user_events().back().ltime == 4);
 }
 
 TEST_CASE("Former events: a moved host skips earlier events, also if a former peer moved first") {
@@ -376,8 +403,47 @@ TEST_CASE("Former events: a restart with the same identity offers the events tha
     sim.kill(first.id);
     sim.run_for(1min);
     deploy(sim, host, "missed");
-    sim.restart(host);
+    if (GENERATE(false, true))
+        keep_busy(sim, host);
+    for (int i = 0; i < 2; ++i) {
+        sim.restart(host);
+        sim.run_for(30s);
+    }
+    sim.boot(first.id);
+    sim.run_for(repair);
+    CHECK(deployed(sim, first.id) == Payloads{"missed"});
+    CHECK(deployed(sim, host) == Payloads{"missed"});
+}
+
+TEST_CASE("Former events: neither a busy history nor an upgrade brings them back") {
+    const bool is_evicted = GENERATE(false, true);
+    const bool is_upgraded = GENERATE(false, true);
+    CAPTURE(is_evicted, is_upgraded);
+    Sim sim{GENERATE(from_range(seeds(1))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId host = sim.add();
+    if (is_evicted)
+        first.evict(first.enrol(host));
+    else
+        Founder(sim, 'p').enrol(host);
+    for (const char* payload : {"one", "two"})
+        deploy(sim, host, payload);
+    sim.kill(host);
+    // The evicted host's Lamport times are then within the cluster's range, so it saves them as
+    // seen.
+    for (int i = 0; i < 3; ++i)
+        REQUIRE(sim.user_event(first.id, "tick", ""));
+    first.enrol(host);
     sim.run_for(1min);
+    keep_busy(sim, host);
+    sim.kill(first.id);
+    deploy(sim, host, "missed");
+    sim.kill(host);
+    if (is_upgraded)
+        forget_former_events(sim, host);
+    sim.boot(host);
+    keep_busy(sim, host);
+    sim.restart(host);
     sim.boot(first.id);
     sim.run_for(repair);
     CHECK(deployed(sim, first.id) == Payloads{"missed"});

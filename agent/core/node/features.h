@@ -47,10 +47,12 @@ struct FeatureSnapshot {
     // The node's owner runs the checks, so it sets and reads this. It is nullopt if an older
     // version wrote the snapshot.
     std::optional<services::SavedState> checks = {};
-    Bytes inherited_data = {};    // see data::Inheritance::save(); set by the node's owner
-    Bytes roster = {};            // see services::Roster::save()
-    Bytes host_addresses = {};    // see hosts::encode_addresses()
-    Bytes former_events = {};     // see FormerEvents::save(); empty if an older version wrote it
+    Bytes inherited_data = {};  // see data::Inheritance::save(); set by the node's owner
+    Bytes roster = {};          // see services::Roster::save()
+    Bytes host_addresses = {};  // see hosts::encode_addresses()
+    Bytes former_events = {};   // see FormerEvents::save(); empty if an older version wrote it
+    // How many of Snapshot::delivered_events precede the journal's last 1,000 changes. Not stored.
+    std::size_t early_events = 0;
     Bytes awaited_settings = {};  // not empty if KvDriver was still waiting for them
 };
 

@@ -19,7 +19,7 @@ EventAudit::EventAudit(Sim& sim, std::vector<const Fleet*> fleets, Credentials c
     // A new leader announces itself with a user event, which also advances the clock.
     for (const Fleet* fleet : fleets_) {
         for (const HostId host : fleet->hosts())
-            for (const cluster::IncomingEvent& event : sim.host(host).journaled_events)
+            for (const cluster::IncomingEvent& event : sim.host(host).journal.user_events())
                 note_time(host, event);
     }
     sim.watch([this](HostId host, const Effects& effects) {

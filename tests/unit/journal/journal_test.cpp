@@ -73,6 +73,26 @@ std::vector<Change> written_in(const std::string& directory) {
 
 }  // namespace
 
+TEST_CASE("Journal: the latest user events are loaded, however many other changes follow") {
+    const TempDir directory;
+    World world(directory.path);
+    world.open();
+    for (int i = 0; i < 1030; ++i)
+        world.record(event(std::to_string(i)));
+    world.write();
+    const std::size_t others = GENERATE(std::size_t{0}, std::size_t{999}, std::size_t{1000});
+    for (std::size_t i = 0; i <= others; ++i) {
+        world.record(i < others ? of_member(Kind::MemberJoin, MemberState::Alive, std::to_string(i))
+                                : event("last"));
+    }
+    world.write();
+    const journal::Journal::UserEvents latest = world.journaling->latest_user_events();
+    REQUIRE(latest.events.size() == 1024);
+    CHECK(latest.events.front().name == "7");
+    CHECK(latest.events.back().name == "last");
+    CHECK(latest.early == (others == 0 ? 24 : 1023));
+}
+
 TEST_CASE("Journal: writes changes in order with their original timestamps") {
     const TempDir directory;
     World world(directory.path);
