@@ -21,7 +21,8 @@ Related overtaking(Kind kind);
 Related related_to(Kind letter);
 
 // Returns true if `later` replaces what `earlier` says. The hook need not select it: a join
-// overtakes the page for a failure.
+// overtakes the page for a failure. REQUIRES: they are not user events, which can arrive out of
+// order.
 bool overtakes(const Change& later, const Change& earlier);
 
 // Returns the changes to deliver again after `letter`, so that the hook ends as if it had run in

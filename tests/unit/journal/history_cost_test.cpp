@@ -179,6 +179,41 @@ TEST_CASE("JournalDb: each listing of dead letters shows the latest change that 
     CHECK(journal.overtakers() == expected);
 }
 
+TEST_CASE("JournalDb: only a newer user event overtakes a letter, whichever arrives first") {
+    constexpr std::uint64_t start = 0;
+    struct Case {
+        std::vector<std::uint64_t> arrivals;  // the letters' Lamport times, and the agent's starts
+        std::string marks;
+    };
+    const Case each = GENERATE_COPY(values<Case>({{{1, 2}, "x-"},
+                                                  {{2, 1}, "-x"},
+                                                  {{1, 1}, "x-"},
+                                                  {{2, 3, 1}, "x-x"},
+                                                  {{1, start, 2}, "x-"},
+                                                  {{700, start, 1, 2}, "-x-"}}));
+    const bool lists_in_between = GENERATE(false, true);
+    CAPTURE(each.arrivals, lists_in_between);
+    History journal;
+    const auto event = [](const Bytes& name, std::uint64_t ltime) {
+        Change change = about(Kind::UserEvent, name);
+        change.number = ltime;
+        return change;
+    };
+    for (const std::uint64_t ltime : each.arrivals) {
+        if (ltime == start)
+            journal.write({about(Kind::Start)});
+        else
+            journal.add_letter(event("deploy", ltime));
+        journal.write({event("other", 1000)});
+        if (lists_in_between)
+            journal.overtakers();
+    }
+    std::string marks;
+    for (const std::optional<Kind>& overtaker : journal.overtakers())
+        marks += overtaker == Kind::UserEvent ? 'x' : '-';
+    CHECK(marks == each.marks);
+}
+
 TEST_CASE("JournalDb: a change that expires between two listings still overtakes a letter") {
     History journal({.keep = std::chrono::seconds(100)});
     journal.add_letter(about(Kind::MemberFailed));
