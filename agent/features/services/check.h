@@ -18,6 +18,8 @@ namespace muster::services {
 inline constexpr std::size_t max_output_size = 1024;
 // A timeout that is noticed later than this may be due to a stall of this agent.
 inline constexpr Duration stall_tolerance = std::chrono::milliseconds(100);
+// A process that has timed out gets SIGKILL 2 s later, so it has normally exited after this time.
+inline constexpr Duration process_exit_time = std::chrono::seconds(3);
 // An agent that is down for longer than this was stopped rather than restarted.
 inline constexpr Duration max_restart_time = std::chrono::seconds(30);
 // How long a process has to attach again after a restart. Clients retry at least every 2 s.
@@ -90,6 +92,7 @@ private:
     Duration phase_{};            // shortens the first interval
     bool running_ = false;        // stays set after a timeout, until the run has ended
     TimePoint deadline_ = never;  // of the run, the TTL or reattach_grace
+    TimePoint exit_deadline_{};   // the next run waits this long for a process that has timed out
     bool excused_ = false;        // the last timeout was ignored because of a stall
 };
 

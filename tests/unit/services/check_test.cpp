@@ -72,6 +72,32 @@ TEST_CASE("Check: only one run is in progress, and a run that does not end keeps
     CHECK(f.feed("++") == "-+");
 }
 
+TEST_CASE("Check: a command that exits slowly after its timeout counts as one failure") {
+    const Duration interval = GENERATE(200ms, 1000ms, 2000ms, 3000ms);
+    CheckFixture f({.kind = CheckKind::Command, .interval = interval, .timeout = 1s});
+    f.feed("++");
+    f.start();
+    f.check.expire(f.now += 1s);
+    for (const TimePoint killed = f.now + 2050ms; f.now < killed; f.now += 50ms)
+        CHECK_FALSE(f.check.start_if_due(f.now));
+    CHECK(f.check.passing());
+    SECTION("the next run passes") {
+        f.check.finish(f.now, std::nullopt);
+        CHECK(f.feed("+") == "+");
+    }
+    SECTION("the next run starts at once, and hangs too") {
+        f.check.finish(f.now, std::nullopt);
+        CHECK(f.check.start_if_due(f.now));
+        f.check.expire(f.now += 1s);
+        CHECK_FALSE(f.check.passing());
+    }
+    SECTION("the process never exits") {
+        CHECK(f.check.next_deadline() <= f.now + 1s);
+        CHECK_FALSE(f.check.start_if_due(f.check.next_deadline()));
+        CHECK_FALSE(f.check.passing());
+    }
+}
+
 TEST_CASE("Check: a timeout across a stall is no result, but not twice in a row") {
     CheckFixture f({.fall = 1});
     f.feed("+");

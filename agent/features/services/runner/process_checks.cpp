@@ -12,6 +12,8 @@
 namespace muster::services {
 namespace {
 
+static_assert(process_exit_time > process::ProcessPool::grace_period);
+
 // Leaves room for the exit code in front of the command's output.
 constexpr std::size_t command_output_size = max_output_size - 32;
 
