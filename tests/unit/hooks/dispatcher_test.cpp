@@ -522,7 +522,10 @@ TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
     world.until([&] { return world.status(0).done == 1 && world.status(1).failed == 1; });
     const std::vector<Spec> specs{shell_hook("new", "user", "echo new >> " + out), stays};
     CHECK(world.dispatcher->describe_changes(specs) ==
-          std::vector<std::string>{"hook \"new\" added", "hook \"goes\" removed"});
+          std::vector<std::string>{"hook \"new\" added",
+                                   "hook \"goes\" removed with 1 queued event and 0 dead letters"});
+    CHECK(world.dispatcher->describe_changes({shell_hook("goes", "user", "exit 1")}) ==
+          std::vector<std::string>{"hook \"stays\" removed"});
     REQUIRE(world.dispatcher->configure(specs));
     world.pass(10s);
     world.rest();
