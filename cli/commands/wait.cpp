@@ -318,8 +318,7 @@ void add_wait_command(CommandTable& table) {
          "`missing`. The command fails if the agent exits, because a restarted agent may list live "
          "members as failed until it reaches them.\n\n"
          "--members also counts suspects, and --count is at most 65535. Check --voters before you "
-         "stop the next voter. If you have emptied a voter's data directory, run the check on that "
-         "host, because it rejoins before it votes again.\n\n"
+         "stop the next voter.\n\n"
          R"(JSON: {"reached":true, "after_ms":812})"});
 }
 

@@ -124,3 +124,45 @@ TEST_CASE("LeaderLookup: an old response does not keep a failed voter reachable"
     fixture.pass(40s);
     CHECK(fixture.at("X").leader(fixture.local("X")).reachable == 0);
 }
+
+TEST_CASE("Election: a rebuilt voter is unreachable from its first tag on") {
+    TestCluster fixture;
+    fixture.bootstrap({"A", "B", "C"});
+    fixture.host("X").config.candidate = false;
+    fixture.start("X");
+    fixture.exchange_tags();
+    fixture.run({"A"}, 3s);
+    const auto look_up = [&] {
+        fixture.apply_input("X", [](Election& election, TimePoint now, Output& out) {
+            election.query_leader(now, QueryScope::Three, out);
+        });
+        fixture.settle();
+    };
+    const auto status = [&](const std::string& name) {
+        return fixture.at(name).leader(fixture.local(name));
+    };
+    look_up();
+    REQUIRE(status("X").voters.at(2).reachable);
+    fixture.crash("C");
+
+    SECTION("although the voters still count its old id") {
+        // A host announces the plain tag until it has stored its new id.
+        const CandidateTag tag =
+            GENERATE(CandidateTag{}, CandidateTag{true, VoterId{5}, no_cluster, 3, 100});
+        fixture.see("X", seen_of("C", tag));
+        look_up();
+        CHECK_FALSE(status("X").voters.at(2).reachable);
+        fixture.see("A", seen_of("C", tag));
+        CHECK_FALSE(status("A").voters.at(2).reachable);
+    }
+    SECTION("and an earlier response expires, although the voter already has the record") {
+        fixture.run({"A"}, 500ms);
+        REQUIRE(status("X").leader);
+        const CandidateTag tag{true, VoterId{5}, fixture.at("A").candidate_tag().cluster, 3, 100};
+        fixture.see("X", seen_of("C", tag));
+        CHECK_FALSE(status("X").leader);  // so the next request queries the voters
+        look_up();
+        CHECK(status("X").leader);
+        CHECK_FALSE(status("X").voters.at(2).reachable);
+    }
+}
