@@ -365,25 +365,33 @@ def a_member_replaces_a_voter_that_has_left(hosts):
 
 
 def start_a_new_voter(hosts, status):
-    """Checks the page's warning. With an empty data directory, n3 is a host that never knew the old voter."""
+    """With an empty data directory, n3 is a host that never knew the old voter. Returns the old cluster's id."""
     old = lose_the_only_voter(hosts, status)
     hosts.must("n3", "systemctl stop musterd; rm -r /var/lib/muster/*")
     hosts.write("n3", VOTER_FILE, 'voter = true\nexpect = 1\njoin = ["10.0.0.2"]\n')
     hosts.perform("start n3")
+    hosts.until("n3", "(muster leader || true) | grep 'earlier voters that n2 lists: n1'")
+    holds_for(lambda: hosts.run("n3", "muster leader")[0] != 0, GOSSIP_SECONDS, "n3 has created a second set")
+    return old["cluster_id"]
+
+
+@scene("place 3 invited")
+def a_new_voter_waits_for_one_that_has_left_until_it_returns(hosts):
+    cluster = start_a_new_voter(hosts, "left")
+    hosts.perform("start n1")
     hosts.until("n3", "muster wait --leader --voters 1 --timeout 1s")
-    check(ask(hosts, "n3", "leader")["cluster_id"] != old["cluster_id"], "n3 has the old cluster id")
+    status = ask(hosts, "n3", "leader")
+    check_equal((status["leader"], status["cluster_id"]), ("n1", cluster), "the leader and the cluster")
+
+
+@scene("place 3 invited")
+def a_new_voter_waits_for_one_that_has_failed_until_it_is_pruned(hosts):
+    """Also checks the page's warning about an old voter that returns afterwards."""
+    cluster = start_a_new_voter(hosts, "failed")
+    follow(hosts, "n2", block("maintain.md", "If no voter survives", "force-leave"))
+    check(ask(hosts, "n3", "leader")["cluster_id"] != cluster, "n3 has the old cluster id")
     hosts.perform("start n1")
     hosts.until("n2", "(muster leader || true) | grep 'conflict with another voter set'")
-
-
-@scene("place 3 invited")
-def a_new_voter_does_not_wait_for_one_that_has_failed(hosts):
-    start_a_new_voter(hosts, "failed")
-
-
-@scene("place 3 invited")
-def a_new_voter_does_not_wait_for_one_that_has_left(hosts):
-    start_a_new_voter(hosts, "left")
 
 
 # ---- The rotation of a shared key ----

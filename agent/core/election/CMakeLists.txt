@@ -1,5 +1,6 @@
 # Leader election: voters, terms and leases (docs/internals/election.md). Pure.
 add_library(muster_election STATIC
+    absent_voters.cpp
     annex.cpp
     annex_transfer.cpp
     ballot.cpp

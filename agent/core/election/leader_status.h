@@ -70,7 +70,7 @@ struct LeaderStatus {
     std::string reason;               // why there is no leader
     bool awaiting_bootstrap = false;  // there is no leader because no cluster exists yet
     // The missing voters, if so many are missing that no leader can be elected. A non-voter bases
-    // this on gossip.
+    // this on gossip. With `awaiting_bootstrap`, these are the earlier voters that it waits for.
     std::vector<Bytes> missing;
     // The last leader that a non-voter has learned of, if that is still a member. It may be stale,
     // because a non-voter queries only on demand or when a new leader is announced.

@@ -38,8 +38,8 @@ bool is_being_replaced(const StatusContext& context, const Voter& voter) {
     if (state.record->removed && state.record->removed->name == voter.name)
         return true;
     const MemberHint* member = context.hints.find(voter.name);
-    return voter.id != state.id && member != nullptr && member->tag.candidate &&
-           member->tag.id != voter.id && member->tag.cluster == no_cluster;
+    return voter.id != state.id && member != nullptr && member->tag.id != voter.id &&
+           member->tag.cluster == no_cluster;
 }
 
 void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
@@ -103,6 +103,15 @@ void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
     }
 }
 
+void add_awaited_voters(const StatusContext& context, LeaderStatus& status) {
+    status.missing =
+        context.bootstrap.awaited_voters(context.config, context.ballot.state, context.hints);
+    if (!status.missing.empty()) {
+        status.reason =
+            "not bootstrapped yet: " + context.bootstrap.absent_voters().describe(context.hints);
+    }
+}
+
 }  // namespace
 
 LeaderStatus leader_status(const StatusContext& context) {
@@ -132,6 +141,8 @@ LeaderStatus leader_status(const StatusContext& context) {
         for (LeaderStatus::VoterStatus& voter : status.voters)
             if (voter.name == context.config.name && std::exchange(voter.reachable, false))
                 --status.reachable;
+        if (status.awaiting_bootstrap)
+            add_awaited_voters(context, status);
         if (state.has_lost_id() && !status.leader) {
             status.reason =
                 "this host has a new voter id, and waits for a leader or for all other voters to "

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "agent/core/election/ballot.h"
+#include "agent/core/election/bootstrap.h"
 #include "agent/core/election/campaign.h"
 #include "agent/core/election/handover.h"
 #include "agent/core/election/leader_lease.h"
@@ -24,6 +25,7 @@ struct StatusContext {
     const Handover& handover;
     const Standbys& standbys;
     const LeaderLookup& lookup;
+    const Bootstrap& bootstrap;
     const GossipHints& hints;
     Mode mode;
     bool is_voter;

@@ -30,6 +30,13 @@ void check_leader(const ElectionFacts& facts, Report& out) {
     if (!facts.no_leader)
         return;
     const ElectionFacts::NoLeader& found = *facts.no_leader;
+    if (found.awaiting_bootstrap && !found.missing_voters.empty()) {
+        out.add({"there is no leader: the earlier voters are down",
+                 found.reason + " (since " + found.since + ")",
+                 "start them, and this host becomes a spare; if they are lost permanently, see "
+                 "\"If no voter survives\" in docs/maintain.md"});
+        return;
+    }
     if (found.awaiting_bootstrap) {
         out.add({"there is no leader: the voter set is not bootstrapped",
                  found.reason + " (since " + found.since + ")",

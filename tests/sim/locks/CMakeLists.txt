@@ -3,6 +3,7 @@ add_library(muster_lock_sim STATIC agents.cpp checker.cpp clients.cpp disk_losse
 target_link_libraries(muster_lock_sim PUBLIC muster_sim muster_locks muster_lock_holder PRIVATE muster_options)
 set_target_properties(muster_lock_sim PROPERTIES UNITY_BUILD ${MUSTER_UNITY})
 muster_test(lock_sim_tests
+    absent_voters_test.cpp
     annex_test.cpp
     disk_loss_test.cpp
     failover_test.cpp

@@ -1,4 +1,5 @@
 muster_test(election_tests
+    absent_voters_test.cpp
     annex_test.cpp
     codec_test.cpp
     leader_lease_test.cpp

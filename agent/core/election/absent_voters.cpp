@@ -1,0 +1,80 @@
+#include "agent/core/election/absent_voters.h"
+
+#include <algorithm>
+
+#include "agent/core/election/short_name.h"
+#include "swim/base/shell_words.h"
+
+namespace muster::election {
+
+namespace {
+
+const MemberHint* find_sender(const GossipHints& hints, BytesView from_name) {
+    if (const MemberHint* member = hints.find(from_name))
+        return member;
+    for (const auto& [name, member] : hints.members())
+        if (short_name(name) == from_name)
+            return &member;
+    return nullptr;
+}
+
+}  // namespace
+
+bool is_abandoned(const HardState& state, const MemberHint& member) {
+    return !member.alive && member.tag.cluster != no_cluster &&
+           state.forsaken == member.tag.cluster;
+}
+
+std::vector<ListedVoter> listed_voters(const HardState& state, const GossipHints& hints) {
+    std::vector<ListedVoter> voters;
+    for (const auto& [name, member] : hints.members()) {
+        if (member.tag.cluster != no_cluster && !member.reaped && !is_abandoned(state, member) &&
+            name.size() <= max_name && voters.size() < max_voters) {
+            voters.push_back({name, member.tag.cluster});
+        }
+    }
+    return voters;
+}
+
+void AbsentVoters::on_response(const HardState& state, const GossipHints& hints,
+                               BytesView from_name, const std::vector<ListedVoter>& voters) {
+    const MemberHint* sender = find_sender(hints, from_name);
+    if (sender == nullptr)
+        return;
+    std::erase_if(listed_by_, [&](const auto& each) {
+        return each.second == sender->name || hints.find(each.second) == nullptr;
+    });
+    for (const ListedVoter& voter : voters)
+        if (voter.name != state.name && state.forsaken != voter.cluster)
+            listed_by_[voter.name] = sender->name;
+}
+
+// A voter that is alive is judged by its own tag. It may have lost its disk, which the member that
+// listed it did not know yet.
+std::vector<Bytes> AbsentVoters::names(const GossipHints& hints) const {
+    std::vector<Bytes> absent;
+    for (const auto& [name, lister] : listed_by_) {
+        const MemberHint* voter = hints.find(name);
+        if ((voter == nullptr || !voter->alive) && hints.find(lister) != nullptr)
+            absent.push_back(name);
+    }
+    return absent;
+}
+
+std::string AbsentVoters::describe(const GossipHints& hints) const {
+    const std::vector<Bytes> absent = names(hints);
+    const MemberHint& lister = *hints.find(listed_by_.at(absent.front()));
+    std::string text = "waiting for the earlier voters that " + lister.name + " lists: ";
+    for (const Bytes& name : absent)
+        text += (&name == absent.data() ? "" : ", ") + name;
+    if (lister.alive) {
+        return text +
+               " (start them; if they are lost permanently, run `muster force-leave --prune " +
+               shell_argument_for(absent) + "` on " + lister.name + ")";
+    }
+    return text + " (start them or " + lister.name +
+           "; if all are lost permanently, run `muster force-leave " +
+           shell_argument(lister.name, "--prune") + "`)";
+}
+
+}  // namespace muster::election

@@ -1,0 +1,59 @@
+"""Voters with an empty data directory: new ones while the old ones are down, and one that is rebuilt."""
+import shutil
+import signal
+
+from cases_doctor import diagnosed
+from harness.cases import case
+from harness.enrolment import data_of, form_enrolled, succeeds
+from harness.waiting import check_equal, wait_until
+
+
+def add_voter(cluster, expect):
+    return cluster.add("muster", data=True, extra=["--voter", f"--expect={expect}"])
+
+
+def wait_for_voters(agent, count):
+    succeeds(agent, "wait", "--leader", f"--voters={count}", "--timeout=60s")
+
+
+def voter_ids(agent):
+    return {voter["name"]: voter["id"] for voter in agent.json("voters", "list")["voters"]}
+
+
+@case(needs="muster", budget=180)
+def a_new_voter_names_the_stopped_voter_and_waits_until_it_is_evicted(run):
+    cluster = run.cluster()
+    member, old, new = cluster.add("muster", data=True), add_voter(cluster, 1), add_voter(cluster, 1)
+    admin = form_enrolled([member, old])
+    wait_for_voters(member, 1)
+    old.terminate()
+    succeeds(member, "wait", f"--member={old.name}=left", "--timeout=30s")
+    admin.enrol(member, new).start()
+    remedy = f"`muster force-leave --prune {old.name}` on {member.name}"
+    diagnosed(new, "the earlier voters are down", remedy)
+    wait_until(lambda: remedy in succeeds(new, "leader", code=4).stdout, 10, "the remedy in `muster leader`")
+    admin.run(member, "evict", old.name, "--yes")
+    wait_for_voters(new, 1)
+    check_equal(list(voter_ids(new)), [new.name], "the voters")
+
+
+@case(needs="muster", budget=180)
+def wait_on_another_host_ends_only_when_an_emptied_voter_votes_again(run):
+    cluster = run.cluster()
+    observer = cluster.add("muster").start()
+    voters = [add_voter(cluster, 3).start(observer) for _ in range(3)]
+    for stop in (signal.SIGTERM, signal.SIGKILL):
+        for agent in (*voters, observer):
+            wait_for_voters(agent, 3)
+        leader = next(each for each in voters if each.name == observer.json("leader")["leader"])
+        emptied = next(each for each in voters if each is not leader)
+        before = voter_ids(leader)[emptied.name]
+        emptied.terminate(stop)
+        shutil.rmtree(data_of(emptied))
+        emptied.start(observer)
+        wait_for_voters(observer, 3)
+        check_equal(voter_ids(leader)[emptied.name] == before, False, f"the lost id still votes after {stop.name}")
+
+    emptied.terminate(signal.SIGUSR1)
+    emptied.start(observer)
+    wait_for_voters(observer, 3)

@@ -1,0 +1,116 @@
+// New voters that start while the old ones are down (docs/internals/election.md, F31).
+#include "tests/sim/locks/cluster.h"
+#include "tests/sim/locks/disk_losses.h"
+
+namespace muster::sim {
+namespace {
+
+const Hosts non_voters{3, 4, 5};
+
+void stop_voters(LockCluster& c, Duration outage) {
+    for (HostId voter = 0; voter < c.agents.voters(); ++voter)
+        c.sim.kill(voter);
+    c.sim.run_for(outage);
+}
+
+// Starts as many new candidates as the cluster has voters.
+Hosts start_new_voters(LockCluster& c) {
+    Hosts added;
+    while (added.size() < c.agents.voters()) {
+        added.push_back(c.sim.add());
+        election::Config& config = c.sim.config(added.back()).election->config;
+        config.candidate = true;
+        config.expect = static_cast<std::uint8_t>(c.agents.voters());
+        c.sim.set_seeds(added.back(), non_voters);
+        c.sim.boot(added.back());
+    }
+    return added;
+}
+
+bool any_has_record(const LockCluster& c, const Hosts& hosts) {
+    return std::any_of(hosts.begin(), hosts.end(),
+                       [&](HostId host) { return c.agents.record(host) != nullptr; });
+}
+
+TEST_CASE("New voters: they wait for voters that are down, and then follow them (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))), GENERATE(std::size_t{1}, std::size_t{3}));
+    const election::ClusterId cluster = c.agents.record(0)->cluster;
+    stop_voters(c, GENERATE(as<Duration>(), 3s, 1min));
+    const Hosts added = start_new_voters(c);
+    c.sim.run_for(1min);
+    REQUIRE_FALSE(any_has_record(c, added));
+
+    for (HostId member = 0; member < LockCluster::members; ++member)
+        c.isolate(member);
+    c.sim.run_for(10min);
+    REQUIRE_FALSE(any_has_record(c, added));
+
+    for (HostId member = 0; member < LockCluster::members; ++member) {
+        c.reconnect(member);
+        if (!c.sim.running(member))
+            c.sim.boot(member);
+    }
+    c.await([&] { return c.agents.leader() && c.sim.converged(); }, repair);
+    c.sim.run_for(1min);
+    for (const HostId host : added)
+        CHECK(c.sim.leader(host).cluster == cluster);
+}
+
+TEST_CASE("New voters: members that have restarted since still list the old ones (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    stop_voters(c, 1min);
+    for (const HostId member : non_voters) {
+        c.sim.stop_for_restart(member);
+        c.sim.boot(member);
+    }
+    const Hosts added = start_new_voters(c);
+    c.sim.run_for(2min);
+    CHECK_FALSE(any_has_record(c, added));
+}
+
+TEST_CASE("New voters: each names the old ones, and they bootstrap once all are pruned (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))), GENERATE(std::size_t{1}, std::size_t{3}));
+    stop_voters(c, 1min);
+    const Hosts added = start_new_voters(c);
+    c.checker.on_voters_wiped();
+    for (HostId voter = 0; voter < c.agents.voters(); ++voter) {
+        c.sim.run_for(1min);
+        for (const HostId host : added) {
+            const election::LeaderStatus status = c.sim.leader(host);
+            REQUIRE(status.missing.size() == c.agents.voters() - voter);
+            CHECK_THAT(status.reason,
+                       Catch::Contains(c.sim.name(voter)) && Catch::Contains("--prune"));
+        }
+        c.sim.force_leave(3, c.sim.name(voter), /*prune=*/true);
+    }
+    c.await([&] { return any_has_record(c, added); }, repair);
+}
+
+TEST_CASE("New voters: they do not wait for voters that no member lists any more (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))), 1);
+    stop_voters(c, 25h);
+    const Hosts added = start_new_voters(c);
+    c.checker.on_voters_wiped();
+    c.await([&] { return any_has_record(c, added); }, 1min);
+}
+
+TEST_CASE("New voters: wiped voters that return after an outage bootstrap again (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))), GENERATE(std::size_t{1}, std::size_t{3}));
+    stop_voters(c, 1min);
+    DiskLosses(c.agents, c.checker, Random(1)).wipe_all();
+    c.await([&] { return c.agents.leader().has_value(); }, repair);
+}
+
+TEST_CASE("New voters: a voter that was reset does not wait for its former peers (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    stop_voters(c, 1min);
+    c.sim.config(0).election->config.expect = 1;
+    c.sim.boot(0);
+    c.sim.run_for(10s);
+    c.checker.on_voters_wiped();
+    c.sim.leader_request(0, election::Reset{});
+    c.await([&] { return c.agents.leader() == 0U; }, 30s);
+}
+
+}  // namespace
+}  // namespace muster::sim
