@@ -129,4 +129,4 @@ def without_voters_the_lock_api_says_what_to_do(run):
     with LockApi(agent) as api:
         reply = api.call("lock-hold", Name="a", ID=1)
     check(reply["Code"] == "no-voters" and "--voter" in reply["Error"], f"the error: {reply}")
-    check("cannot serve locks" in findings(agent), "the finding")
+    check("locks" not in findings(agent), "a refused lock causes no finding")

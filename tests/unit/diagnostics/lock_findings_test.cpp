@@ -66,16 +66,12 @@ TEST_CASE("lock_findings: losses and refusals are reported for ten minutes") {
     CHECK(lock_findings(problems.facts(now + 10min)).empty());
 }
 
-TEST_CASE("lock_findings: missing voters are reported until a request is served") {
+TEST_CASE("lock_findings: a request in a cluster without voters is no problem") {
     const TimePoint now = TimePoint() + 1h;
     RecentLockProblems problems;
     locks::Reply reply;
     reply.reason = locks::Reason::NoVoters;
     reply.error = "add voters";
-    problems.on_reply(now, reply);
-    CHECK(lock_findings(problems.facts(now)).at(0).evidence == "add voters");
-    reply.state = locks::State::Held;
-    reply.reason = locks::Reason::None;
     problems.on_reply(now, reply);
     CHECK(lock_findings(problems.facts(now)).empty());
 }
