@@ -6,6 +6,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import time
 from pathlib import Path
 
 from cases_http import HTTP_PORT, Reply, answer, error, serving
@@ -151,6 +152,21 @@ def the_http_socket_has_the_permissions_of_the_api_socket(run):
         check_equal(done.stdout[-3:], status, f"{command} by {user} in {groups}: {done.stdout}")
 
 
+@case(needs="muster", budget=90)
+def the_http_socket_accepts_only_the_newest_token_and_a_once_key_with_an_expiry(run):
+    agent = start_voter(run)
+    old = agent.json("leader")["term"]
+    call(agent, "leader-resign")
+    wait_until(lambda: post(agent, "leader-check-token", Term=old + 1).status == 200, TIMEOUT, "the next term")
+    for term, status, verdict in ((old, 409, "old"), (old + 1, 200, "newest"), (old + 2, 503, "unknown")):
+        check_equal(call(agent, "leader-check-token", status, Term=term)["Verdict"], verdict, f"the token {term}")
+
+    check("Expiry is required" in call(agent, "leader-once", 400, Key="migrate")["Error"], "the field is named")
+    expiry = int(time.time()) + 3600
+    call(agent, "leader-once", Key="migrate", Expiry=expiry)
+    check(call(agent, "leader-once", 409, Key="migrate", Expiry=expiry)["KeyUsed"], "the second claim is refused")
+
+
 @case(needs="muster", budget=120)
 def the_http_socket_describes_its_commands_as_they_reply(run):
     agent = start_voter(run, provide("web", 80, check="none") + '[[hook]]\nname = "h"\non = "user"\nrun = ["true"]\n')
@@ -161,6 +177,7 @@ def the_http_socket_describes_its_commands_as_they_reply(run):
     requests = {"lock-hold": renewal, "pick": {"Name": "web"}, "ring-owners": {"Keys": ["a"]}, "event": {"Name": "e"},
                 "ring-diff": {"With": "new"}, "explain": {"Member": agent.name}, "hooks-test": {"Hook": "h"},
                 "get-coordinate": {"Node": agent.name}, "services": {"Local": True},
+                "leader-once": {"Key": "k", "Expiry": int(time.time()) + 3600},
                 "drain": {"On": False, "For": 5}}  # So short a duration adds a Warning to the reply.
     names = [path.rpartition("/")[2] for path in description.json["paths"]]
     check({*requests, "leave"} <= set(names) and "watch" not in names, f"the commands: {names}")

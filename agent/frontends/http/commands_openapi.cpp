@@ -107,8 +107,9 @@ std::string post_operation(const api::CommandSpec& command) {
     return R"("post":{"operationId":")" + name + R"(","description":"Permission: )" +
            permission_text(command.info->permission) + R"(","requestBody":{)" + request +
            R"(},"responses":{"200":{"description":"Success",)" + reply +
-           R"(},"default":{"description":"Failure; see Error, or State for a lock",)" + reply +
-           "}}}";
+           R"(},"default":{"description":)"
+           R"("Failure; see Error, or State for a lock, or Verdict for a token",)" +
+           reply + "}}}";
 }
 
 }  // namespace

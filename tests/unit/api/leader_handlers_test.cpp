@@ -155,6 +155,7 @@ TEST_CASE("leader handlers: an invalid request is rejected without calling the b
         {R"("leader-transfer")", "field Node must name the new leader"},
         {R"("leader-resign","HoldOff":-1)", "leader-resign: field HoldOff: expected 0 to 24 hours"},
         {R"("leader-once","Key":"")", "leader-once: field Key must not be empty"},
+        {R"("leader-once","Key":"k")", "leader-once: field Expiry is required"},
         {R"("leader-check-token","Term":"x")", "leader-check-token: field Term"},
         {R"("voters-change","Action":"grow")",
          "field Action must be add, remove, replace, target or lease"},

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/locks.h"
 #include "agent/frontends/api/protocol/members.h"
 #include "agent/frontends/http/commands_openapi.h"
@@ -66,6 +67,20 @@ TEST_CASE("command_response: a lock command has status 200 only if it reached it
     CHECK(status(api::commands::job_claim, "taken") == 409);
     CHECK(status(api::commands::lock_revoke, "released") == 200);
     CHECK(status(api::commands::lock_revoke, "kept") == 409);
+}
+
+TEST_CASE("command_response: only the newest fencing token has status 200") {
+    const auto status = [](const std::string& verdict) {
+        const std::string line = R"({"Seq":0,"Error":"","Verdict":")" + verdict + "\"}\n";
+        return command_response(api::command_spec(api::commands::leader_check_token), line).status;
+    };
+    CHECK(status("newest") == 200);
+    CHECK(status("old") == 409);
+    CHECK(status("unknown") == 503);
+    // The other commands with this reply have no verdict.
+    CHECK(command_response(api::command_spec(api::commands::leader_once),
+                           R"({"Seq":0,"Error":"","Verdict":""})")
+              .status == 200);
 }
 
 TEST_CASE("commands_openapi: a new command is described by its field table alone") {
