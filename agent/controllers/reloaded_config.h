@@ -35,6 +35,8 @@ struct ReloadedConfig {
     std::vector<std::string> warnings = {};  // for the client that asked for the reload
     CompareConfigFiles compare_files = {};
     bool enables_extra_instances = false;  // the running agent has them off
+    bool enables_voter = false;            // the running agent was not configured to vote
+    bool extra_instances = false;
 };
 
 }  // namespace muster

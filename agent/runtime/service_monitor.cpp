@@ -103,6 +103,15 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
     return changes;
 }
 
+Result<void> ServiceMonitor::check_restart_as_voter(const std::vector<services::Spec>& specs,
+                                                    const cluster::Tags& tags,
+                                                    bool extra_instances) const {
+    LocalInstances next = instances_;
+    next.configure(loop_.now(), specs);
+    return driver_.node().feature<Publication>().check_restart_as_voter(tags, next.offers(),
+                                                                        extra_instances);
+}
+
 Result<void> ServiceMonitor::set_registered(const std::vector<services::Spec>& specs) {
     LocalInstances next = instances_;
     if (auto result = next.set_registered(loop_.now(), specs); !result)

@@ -44,6 +44,9 @@ public:
     // changed instance. They share the node's metadata, so either both are applied or neither.
     Result<std::vector<std::string>> configure(const std::vector<services::Spec>& specs,
                                                const cluster::Tags& tags);
+    // See Publication::check_restart_as_voter().
+    Result<void> check_restart_as_voter(const std::vector<services::Spec>& specs,
+                                        const cluster::Tags& tags, bool extra_instances) const;
     // Replaces all registered instances, or changes nothing.
     Result<void> set_registered(const std::vector<services::Spec>& specs);
     // The monitor resolves the host names of all instances, but readdresses only the configured

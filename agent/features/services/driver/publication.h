@@ -27,6 +27,10 @@ public:
     void configure(TimePoint now, RequestId request, const cluster::Tags& tags, Offers instances,
                    Effects& effects);
     Result<void> check_configuration(const cluster::Tags& tags, const Offers& instances) const;
+    // Returns an error if a restart as a voter, whose muster tag is longer, would drop any tag.
+    // The arguments are those of the reloaded configuration.
+    Result<void> check_restart_as_voter(const cluster::Tags& tags, const Offers& instances,
+                                        bool extra_instances) const;
     const services::Announcer& announcer() const { return announcer_; }
 
     // Returns the section to store so that this node's values become `values`. It equals
@@ -57,7 +61,6 @@ private:
     // Returns an error if `tags` leave no room for `instances`, contain one of their names, or
     // would displace the tag of a published document.
     Result<void> validate(const cluster::Tags& tags, const Offers& instances) const;
-    Result<void> check_data_tag(cluster::Tags tags, const services::Roster& roster) const;
     cluster::Tags tags_after_configuring(const cluster::Tags& configured,
                                          const Offers& instances) const;
     void plan_interim();
