@@ -283,6 +283,19 @@ def known_mac(carriers):
 
 
 @case(budget=150, needs="root")
+def an_address_is_announced_with_the_current_mac_of_its_interface(run: Run) -> None:
+    carriers = Carriers(run)
+    host = host_of(carriers.world, carriers.wait_for_holder())
+    host.run("ip", "link", "set", "eth0", "address", "02:00:00:00:00:99")
+    # The client sends nothing, so only an announcement can correct this entry.
+    carriers.client.run("ip", "neigh", "replace", ADDRESS, "lladdr", "02:00:00:00:00:01", "nud", "stale", "dev", "eth0")
+    for other in carriers.world.hosts[:3]:
+        other.run("ip", "neigh", "flush", "dev", "eth0")
+    wait_until(lambda: carriers.keep_running() or known_mac(carriers) == "02:00:00:00:00:99", 45,
+               lambda: f"the new MAC on the client, which has {known_mac(carriers)}")
+
+
+@case(budget=150, needs="root")
 def without_the_witness_and_one_host_nobody_has_the_address_and_the_witness_never_leads(run):
     carriers = Carriers(run)
     holder = carriers.wait_for_holder()

@@ -54,8 +54,9 @@ def set_address(address: ipaddress.IPv4Address) -> None:
     subprocess.run(["ip", "link", "set", DEVICE, "up"], check=True)
 
 
-def tell_neighbours(wire, mac, address):
+def tell_neighbours(wire, address):
     """Sends a gratuitous ARP request and a reply, because some hosts accept only one of them."""
+    mac = wire.getsockname()[4]      # it can change, as at the failover of a bond
     try:
         for operation in (1, 2):
             wire.send(b"\xff" * 6 + mac + struct.pack("!HHHBBH", 0x0806, 1, 0x0800, 6, 4, operation) +
@@ -73,7 +74,6 @@ def main():
     signal.pthread_sigmask(signal.SIG_BLOCK, ending)
     wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
     wire.bind((interface, 0))
-    mac = wire.getsockname()[4]
     if not has_link(wire, interface):
         sys.exit(f"{interface} has no link, so {address} was not added to this host")
     device = own_device()
@@ -96,7 +96,7 @@ def main():
         next_time = TOLD_AFTER[told] if told < len(TOLD_AFTER) else 30 * (told - len(TOLD_AFTER) + 1)
         remaining = began + next_time - time.monotonic()
         if remaining <= 0:
-            tell_neighbours(wire, mac, address)
+            tell_neighbours(wire, address)
             told += 1
         if signal.sigtimedwait(ending, min(max(0, remaining), CHECK_INTERVAL)):
             break
