@@ -28,7 +28,9 @@ def evict_asks_before_it_removes_a_second_voter_but_not_the_one_that_left(run):
     admin, leader, stopped, third = stop_a_voter(run)
     refused = admin.run(leader, "evict", third.name, code=1).stderr
     check("only 1 of 3 voters will remain" in refused and "nothing was changed" in refused, refused)
-    check_equal(admin.run(leader, "evict", stopped.name).stderr, "", "the warnings")
+    evicted = admin.run(leader, "evict", stopped.name)
+    check_equal(evicted.stderr, "", "the warnings")
+    check(f"muster voters remove {stopped.name}" in evicted.stdout, evicted.stdout)
     succeeds(leader, "wait", "--leader", "--timeout=30s")
 
 
@@ -62,6 +64,7 @@ def evict_asks_for_a_stopped_voter_only_if_the_others_could_never_form_a_majorit
     check_equal(admin.run(leader, "evict", stopped.name, code=3).stderr, "", "the warnings while the third can return")
     refused = admin.run(leader, "evict", third.name, code=1).stderr
     check("even if all others return" in refused and "nothing was changed" in refused, refused)
-    admin.run(leader, "evict", third.name, "--yes", code=3)
+    advice = admin.run(leader, "evict", third.name, "--yes", code=3).stdout
+    check("Recover from a lost majority" in advice and "voters remove" not in advice, advice)
     check_equal(admin.run(leader, "evict", "unused").stderr, "", "the warnings for a host that is not a voter")
     check_equal(admin.run(leader, "evict", third.name).stderr, "", "the warnings for a repeated eviction")

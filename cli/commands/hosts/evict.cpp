@@ -84,15 +84,20 @@ private:
                      "host that is not invited, run `muster keys rotate`)"};
     }
 
-    // Returns true if this evicts a voter without which the others can never form a majority.
-    bool ends_majority_for_good() const {
+    // Returns true if the voters that are not evicted form a majority once they are all up.
+    bool others_can_elect() const {
         const auto can_return = [this](const api::LeaderReply::Voter& voter) {
             return voter.name != change_.evicted && !admin_.contents().is_evicted(voter.name);
         };
         const auto others = static_cast<std::uint64_t>(
             std::count_if(election_.voters.begin(), election_.voters.end(), can_return));
+        return others >= election_.needed;
+    }
+
+    // Returns true if this evicts a voter without which the others can never form a majority.
+    bool ends_majority_for_good() const {
         return is_voter(change_.evicted) && !admin_.contents().is_evicted(change_.evicted) &&
-               others < election_.needed;
+               !others_can_elect();
     }
 
     // These are only warnings, because an intruder can cause each of them.
@@ -199,9 +204,13 @@ private:
     std::string remaining_steps() const {
         const std::string name = format::printable(change_.evicted);
         std::string text = "What is left to do:\n";
-        if (is_voter(change_.evicted)) {
-            text += "  - Run `muster voters remove " +
+        if (is_voter(change_.evicted) && others_can_elect()) {
+            text += "  - Once the other voters have a leader, run `muster voters remove " +
                     shell_argument(change_.evicted, "--forward") + "`, and add another voter.\n";
+        } else if (is_voter(change_.evicted)) {
+            text +=
+                "  - Too few voters remain for a leader. Follow "
+                "\"Recover from a lost majority\" in docs/maintain.md.\n";
         }
         if (!election_.voters.empty()) {
             text += "  - If `muster locks` shows a hold that " + name +
