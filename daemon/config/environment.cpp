@@ -83,7 +83,7 @@ Environment process_environment() {
             .find_group = gid_of,
             .list_skipped = skipped_files_in,
             .list_unread = unread_files_beside,
-            .check_links = store::check_links};
+            .check_files = store::check_files};
 }
 
 }  // namespace muster

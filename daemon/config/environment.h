@@ -41,8 +41,8 @@ struct Environment {
     std::function<std::vector<std::string>(const std::string&)> list_skipped = {};
     // See unread_files_beside(). May be null.
     std::function<std::vector<std::string>(const std::string&)> list_unread = {};
-    // See store::check_links(). May be null.
-    std::function<Result<void>(const std::string&)> check_links = {};
+    // See store::check_files(). May be null.
+    std::function<Result<void>(const std::string&)> check_files = {};
 
     bool has_file(const std::string& path) const { return !path.empty() && exists && exists(path); }
 };

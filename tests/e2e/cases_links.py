@@ -104,11 +104,16 @@ def init_follows_no_link_that_appears_while_it_runs(run):
             linking = pool.submit(keep_linking, data_of(agent) / name)
             try:
                 for _ in range(100):
-                    check(fingerprint not in init(agent, "--force").stdout, "init took the key from the link's target")
+                    done = init(agent, "--force")
+                    check(done.returncode == 0 or "symbolic link" in done.stderr, f"init failed otherwise: {done}")
+                    check(fingerprint not in done.stdout, "init took the key from the link's target")
                     check(secret.read_bytes() == before, "init overwrote the link's target")
             finally:
                 is_done.set()
             linking.result()
+        # The last swap has left the host's own file, so the same command now works and keeps the host's key.
+        done = init(agent, "--force")
+        check(done.returncode == 0 and fingerprint not in done.stdout, f"init after the swaps of {name}: {done}")
 
 
 @case(needs=("root", "muster"))
@@ -160,6 +165,65 @@ def an_unprivileged_agent_follows_its_own_link_and_root_validates_without_it(run
     check(done.returncode == 0 and f"the keys were not checked, because {path}" in done.stderr, done)
     check(f"read {path}" not in done.stderr and done.stderr.count("warning") == 1, done.stderr)
     check_equal(run_in(None, *validate, f"--keyring={run.directory}/missing").returncode, 2, "a keyring elsewhere")
+    beside = f"--keyring={data_of(agent)}-keys/missing"
+    check_equal(run_in(None, *validate, beside).returncode, 2, "a keyring in a folder whose name starts alike")
+    check_equal(run_in(None, *validate, f"--keyring={path}").returncode, 0, "the keyring in the directory")
+
+
+@case(needs=("root", "muster"))
+def an_error_advises_no_command_that_would_follow_the_link_of_a_hook(run):
+    agent = run.cluster().add("muster", data=True, under=AS_NOBODY)
+    data_of(agent).mkdir(parents=True)
+    os.chmod(run.directory, 0o755)
+    path, target = data_of(agent) / "keyring", private_file(run)
+    for mode, command in (0o600, "run: chown"), (0o644, "run: chmod"):
+        target.chmod(mode)
+        link(path, target)
+        error = run_in(None, *agent.command([])).stderr
+        check(f"symbolic link to {target}" in error and "run:" not in error, error)
+        link(path, target, owner=0)
+        error = run_in(None, *agent.command([])).stderr
+        check(command in error, error)
+
+
+# ---- FIFOs in the data directory ----
+
+@case(needs="muster")
+def no_program_waits_at_a_fifo_under_one_of_its_names(run):
+    agent, backup = stopped_host(run)
+    os.mkfifo(data_of(agent) / "requests")  # a hook's own
+    for name in "lock", "hosts", "keyring", "election.state":
+        path, aside = data_of(agent) / name, Path(run.directory, "aside")
+        if path.exists():
+            path.rename(aside)
+        os.mkfifo(path)
+        results = [restore(backup, data_of(agent)), run_in(None, *agent.command([]))]
+        for done in results + ([init(agent, "--force")] if name in ("hosts", "keyring") else []):
+            check(done.returncode == 1 and f"{path} is a FIFO" in done.stderr, done)
+        path.unlink()
+        if aside.exists():
+            aside.rename(path)
+    check_equal(restore(backup, data_of(agent)).returncode, 0, "the restore")
+    succeeds(agent.start(), "hosts")
+
+
+@case(needs="muster")
+def a_restore_beside_a_running_agent_only_says_to_stop_it(run):
+    agent, backup = stopped_host(run)
+    agent.start()
+    os.mkfifo(data_of(agent) / "election.state")
+    done = restore(backup, data_of(agent))
+    check(done.returncode == 1 and "stop it first" in done.stderr, done)
+
+
+@case(needs="muster")
+def a_backup_does_not_wait_at_a_fifo(run):
+    agent = run.cluster().add("muster", data=True).start()
+    path = data_of(agent) / "hosts"
+    os.mkfifo(path)
+    check(f"{path} is a FIFO" in succeeds(agent, "backup", f"{run.directory}/backup", code=1).stderr, "the error")
+    path.unlink()
+    back_up(agent)
 
 
 # ---- What root may still do ----

@@ -1,5 +1,7 @@
 #include "agent/storage/backup/collect.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <filesystem>
@@ -7,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "agent/platform/os/links.h"
 #include "agent/platform/os/read_file.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/stored_files.h"
@@ -39,7 +42,9 @@ Result<std::vector<std::string>> add_remaining_files(const std::string& director
             archive.files.contains(name)) {
             continue;
         }
-        Result<Bytes> content = os::read_file(entry->path(), max_plain_file_size + 1);
+        if (auto target = os::resolve_stored_file(entry->path()); !target)
+            return target.error();
+        Result<Bytes> content = os::read_file(entry->path(), max_plain_file_size + 1, O_NONBLOCK);
         if (!content && !store::may_exist(entry->path()))
             continue;
         if (!content)

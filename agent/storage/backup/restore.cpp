@@ -212,22 +212,21 @@ Result<Archive> read_archive(const std::string& path) {
 
 Result<Restored> restore(Archive archive, const std::string& directory, std::uint64_t now,
                          election::VoterId id) {
-    if (auto checked = store::check_links(directory); !checked)
-        return checked.error();
-    const Result<bool> was_voter =
-        renew_voter(archive, now, id, replaced_term(directory, archive.member));
-    if (!was_voter)
-        return was_voter.error();
     std::error_code error;
     if (fs::create_directories(directory, error))
         fs::permissions(directory, fs::perms::owner_all, error);
     if (error)
         return Error{"cannot create " + directory + ": " + error.message()};
+    // The lock comes before any read, because the hooks of a running agent can swap the files.
     const Result<store::DataDir> locked = store::DataDir::lock(directory, "stop it first");
     if (!locked)
         return locked.error();
     if (auto given = give_to_owner(directory, locked->file(store::files::lock)); !given)
         return given.error();
+    const Result<bool> was_voter =
+        renew_voter(archive, now, id, replaced_term(directory, archive.member));
+    if (!was_voter)
+        return was_voter.error();
     // Only the agent can open the lists, to see which has the later evictions.
     for (const char* name : {store::files::replaced_hosts, store::files::hosts})
         if (Result<Bytes> list = os::read_file(locked->file(name), max_archive_size))

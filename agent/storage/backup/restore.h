@@ -21,7 +21,7 @@ Result<Archive> read_archive(const std::string& path);
 
 // Restores `archive` into `directory`, and creates that if necessary. The files get the directory's
 // owner. `now` is in Unix seconds, and `id` is a new random voter id. Fails if an agent is using
-// the directory, or if store::check_links() does. After an error, no stored file has changed unless
+// the directory, or if store::check_files() does. After an error, no stored file has changed unless
 // the error says so.
 Result<Restored> restore(Archive archive, const std::string& directory, std::uint64_t now,
                          election::VoterId id);

@@ -15,7 +15,8 @@ namespace muster::store {
 class DataDir {
 public:
     // Locks `path`, an existing directory. The error names the lock's holder or the cause of
-    // failure. `if_in_use` is its advice for the first case.
+    // failure. `if_in_use` is its advice for the first case. Also fails if check_files() does,
+    // which it calls once no other agent can be running.
     static Result<DataDir> lock(
         const std::string& path,
         const char* if_in_use = "use a different --data-dir, or --ephemeral");
@@ -35,10 +36,10 @@ private:
     int fd_;
 };
 
-// Fails if this process is root, and one of muster's files in `directory` is a link that root must
-// not follow (see os::Links::Trusted). Call it before the first use of any of those files. The
+// Fails if one of muster's files in `directory` is a link that root must not follow, a FIFO or a
+// device (see os::resolve_stored_file()). Call it before the first use of any of those files. The
 // directory need not exist.
-Result<void> check_links(const std::string& directory);
+Result<void> check_files(const std::string& directory);
 
 // Makes SQLite keep the temporary files of large sorts in `directory`, because the host may have no
 // other writable one. SQLite unlinks each file as soon as it is open.

@@ -23,6 +23,9 @@ Result<swim::Keyring> load_keyring(const std::string& path);
 // mode bits reflect an ACL.
 Result<swim::Keyring> load_credential(const std::string& path);
 
+// Returns true if the file exists, and has a mode that load_keyring() refuses.
+bool is_exposed_keyring(const std::string& path);
+
 // Saves the keyring and blocks until it is on disk. The error has no file name prefix. After an
 // error the old file is intact, unless the message says otherwise.
 Result<void> save_keyring(const std::string& path, const swim::Keyring& ring);

@@ -112,3 +112,39 @@ TEST_CASE("StagedFile: does not follow a link that appears before the commit") {
     CHECK(file_content(other) == "notes");
     CHECK(file_content(dir / "file") == "new");
 }
+
+TEST_CASE("resolve_links: refuses another user's link only in a shared folder") {
+    if (::geteuid() != 0)
+        return test::skip("needs root");
+    const TempDir dir;
+    const std::string file = dir.put("file", "");
+    const std::string foreign = foreign_link("file", dir / "foreign");
+    fs::create_symlink("file", dir / "own");
+    const auto [mode, owner, is_followed] = GENERATE(table<mode_t, uid_t, bool>(
+        {{01777, 0, false}, {00777, 0, true}, {01755, 0, true}, {01777, 65534, true}}));
+    REQUIRE(::chmod(dir.path.c_str(), mode) == 0);
+    REQUIRE(::chown(dir.path.c_str(), owner, owner) == 0);
+    const Result<std::string> target = os::resolve_links(foreign);
+    REQUIRE(static_cast<bool>(target) == is_followed);
+    CHECK_THAT(target ? *target : target.error().text,
+               Catch::Contains(is_followed ? file : "in a shared folder"));
+    CHECK(os::resolve_links(dir / "own"));
+}
+
+TEST_CASE("advice_for_root: gives no command if another user's link is on the way") {
+    if (::geteuid() != 0)
+        return test::skip("needs root");
+    const TempDir dir;
+    fs::create_directory(dir / "folder");
+    dir.put("folder/file", "");
+    const std::string foreign = foreign_link("folder", dir / "foreign");
+    fs::create_symlink("foreign/file", dir / "indirect");
+    fs::create_symlink("folder", dir / "own");
+    fs::create_symlink("loop", dir / "loop");
+    for (const std::string& path : {foreign, foreign + "/file", dir / "indirect"}) {
+        CHECK(os::advice_for_root(path, "run it") ==
+              foreign + " is another user's symbolic link to folder: find out who made it");
+    }
+    for (const std::string& path : {dir / "folder/file", dir / "own/file", dir / "loop"})
+        CHECK(os::advice_for_root(path, "run it") == "run it");
+}
