@@ -6,9 +6,11 @@
 #include <vector>
 
 #include "agent/core/election/election.h"
+#include "agent/features/hosts/driver/host_driver.h"
 #include "agent/features/kv/driver/kv_driver.h"
 #include "agent/platform/os/random.h"
 #include "agent/storage/backup/collect.h"
+#include "agent/storage/store/host_list_file.h"
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
 
@@ -25,6 +27,10 @@ struct BackupController::Job {
         Result<std::vector<std::string>> unknown = backup::add_remaining_files(directory, files);
         if (!unknown)
             return unknown.error();
+        if (const auto list = files.files.find(store::files::hosts); list != files.files.end()) {
+            if (auto checked = store::check_host_list(directory, list->second); !checked)
+                return Error{checked.error().text + ": keep the previous backup"};
+        }
         encoded = backup::encode(files);
         reply.unknown = *std::move(unknown);
         for (const auto& [name, content] : files.files)
@@ -90,6 +96,8 @@ void BackupController::encode() {
         archive.files[store::files::settings] = std::move(content);
     if (Bytes content = member_data_.copy(); !content.empty())
         archive.files[store::files::member_data] = std::move(content);
+    if (const auto& list = driver_.node().feature<HostDriver>().list())
+        archive.files[store::files::hosts] = list->sealed;
     if (election != nullptr && election->stored_state().id != election::no_voter)
         backup::add_election_state(election->stored_state(), archive);
     try {

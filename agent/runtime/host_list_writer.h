@@ -28,12 +28,15 @@ public:
     void finish();
 
     bool has_file() const;
-    // Returns why open() could not keep a copy of an unusable list, or an empty string.
+    // Fails if the file has been overwritten. Reads the file.
+    Result<void> check_file() const;
+    // Returns what open() found to be lost, or an empty string.
     const std::string& loss() const { return loss_; }
     // Returns why writes are failing, or an empty string if they succeed.
     const std::string& last_error() const { return last_error_; }
 
 private:
+    void set_aside(BytesView content);
     void on_written(const Result<void>& result);
 
     EventLoop& loop_;

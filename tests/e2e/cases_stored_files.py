@@ -217,3 +217,20 @@ def a_damaged_file_that_cannot_be_copied_is_reported(run: Run) -> None:
     report = findings(agent.start())
     for copy in copies.values():
         check("no copy of the file was kept" in report and copy in report, report)
+
+
+@case(budget=90, needs="muster")
+def an_overwritten_host_list_is_reported_and_never_saved(run: Run) -> None:
+    _, agent = fill(run.cluster())
+    path = data_of(agent) / "hosts"
+    check(str(path) not in findings(agent), findings(agent))
+    for content in "", "n1 10.0.0.1 alive\n":
+        path.write_text(content)
+        check(str(path) in findings(agent) and "subdirectory" in findings(agent), findings(agent))
+    backup = back_up(agent)
+    agent.terminate()
+    agent.start().wait_for_log(str(path), "subdirectory")
+    check(str(path) in succeeds(agent, "backup", backup, code=1).stderr, "the refusal of a backup without the list")
+    agent.terminate()
+    check_equal(restore(agent, backup).returncode, 0, "the restore")
+    check(IS_IN_USE["hosts"](agent.start()) and str(path) not in findings(agent), findings(agent))
