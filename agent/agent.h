@@ -51,7 +51,6 @@ struct AgentConfig {
     swim::Keyring keyring;                  // empty: gossip is not encrypted
     std::string keyring_file;               // where key changes are saved; may be empty
     bool keyring_was_lost = false;          // keyring_file was missing and has been created again
-    std::string key_variable;               // supplies or names the keys; empty if no variable does
     swim::Verify verify;
     bool allows_unencrypted = false;  // the operator accepts gossip that is not encrypted
     std::optional<net::InterfaceBinding> interface;  // set if `bind` was chosen from an interface

@@ -11,10 +11,10 @@ add_library(muster_daemon STATIC
     config/flags.cpp
     config/help.cpp
     config/hook_tables.cpp
-    config/key_variables.cpp
     config/keyring_source.cpp
     config/load.cpp
     config/normalize.cpp
+    config/open_gossip.cpp
     config/options.cpp
     config/origin.cpp
     config/provide_tables.cpp

@@ -22,12 +22,11 @@ public:
     // Loads the losses of earlier runs from `directory`, which is empty if nothing is stored, and
     // subscribes to those of both databases. Call it before they are opened.
     void open(const std::string& directory, store::Snapshotter& snapshotter);
-    // Records whether this run has keys from the directory's own keyring or from an environment
-    // variable, so that the next one notices if they are gone.
+    // Records whether this run has keys from the directory's own keyring, so that the next one
+    // notices if that file is gone.
     // `recreated_file` names a keyring file that was lost and created again, or is empty.
     // REQUIRES: the directory is locked.
-    void note_keys(bool has_own_keyring, const std::string& variable,
-                   const std::string& recreated_file);
+    void note_keys(bool has_own_keyring, const std::string& recreated_file);
     // Logs and records a loss that does not affect hooks. Does nothing if `text` is empty.
     void report(const std::string& text);
     // Resyncs the hooks after a restore or a loss during startup. Call it once they are configured.

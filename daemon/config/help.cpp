@@ -45,8 +45,8 @@ Subcommands:
   import-consul                 convert Consul's service definitions to TOML
 
 Examples:
-  musterd --tag role=db
-  musterd --tag role=web --join 10.0.0.1
+  musterd --keyring /root/keyring --tag role=db
+  musterd --keyring /root/keyring --tag role=web --join 10.0.0.1
   musterd --config /etc/muster/musterd.toml --validate
 
 Each setting is also a key in the file (--rpc-addr is rpc_addr) and an environment variable

@@ -121,7 +121,9 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
 std::string credential_path(const Environment& environment, const char* name) {
     for (const char* const variable : {"CREDENTIALS_DIRECTORY", credential_copies_variable}) {
         const char* const directory = environment.variable(variable);
-        std::string path = directory == nullptr ? "" : std::string(directory) + "/" + name;
+        if (directory == nullptr || *directory == '\0')
+            continue;
+        std::string path = std::string(directory) + "/" + name;
         if (environment.has_file(path))
             return path;
     }

@@ -62,8 +62,9 @@ struct Settings {
     swim::Profile profile = swim::Profile::Lan;  // the base values of agent.node.swim
     std::string identity_file;                   // as configured
     bool identity_is_unreadable = false;  // for --validate: this user cannot see if there is one
+    bool keys_are_unchecked = false;      // for --validate: they are in an unsafe data directory
     bool ephemeral = false;               // keep no state; agent.data_dir is then empty
-    bool allow_unencrypted = false;       // start without keys even if the last run had some
+    bool allow_unencrypted = false;       // start without keys; see open_gossip.h
     bool uses_encrypt_key = false;   // agent.keyring_file, if any, was derived from encrypt_key
     bool seeds_keyring = false;      // agent.keyring must be saved to create agent.keyring_file
     std::vector<std::string> notes;  // warnings about keys and addresses, logged at startup

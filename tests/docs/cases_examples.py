@@ -424,12 +424,14 @@ def kubernetes_pod():
 @scene("place 3 empty")
 def the_kubernetes_probe_reaches_ipv4_and_ipv6_pods(hosts):
     container, = kubernetes_pod()["containers"]
+    secret, = (each["name"] for each in container["env"] if "secretKeyRef" in each["valueFrom"])
     probe = container["readinessProbe"]["httpGet"]
     hosts.must("n2", "echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6")
     hosts.must("n3", "ip -4 address flush dev eth0; ip -6 route add default via fd77::254")
     for name, address in (("n2", "10.0.0.2"), ("n3", "fd77::3")):
         hosts.must(name, f"echo {address} muster-seeds >> /etc/hosts")
-        hosts.begin(name, f"musterd --data-dir /var/lib/muster {shlex.join(container['args'])}")
+        arguments = shlex.join(container["args"])
+        hosts.begin(name, f"{secret}=$(muster keygen) musterd --data-dir /var/lib/muster {arguments}")
         host = f"[{address}]" if ":" in address else address
         hosts.until("n1", f"curl -fsSg http://{host}:{probe['port']}{probe['path']}", 30)
 

@@ -9,6 +9,7 @@ command_not_found_handle() { echo "$*" >&2; [[ $* != "$failing"* ]]; }
 
 # The page, the heading, and the commands after whose failure the block must stop
 CHAINS = (
+    ("form-a-cluster.md", "Form a cluster from seeds", ("install -m 600",)),
     ("install.md", "Install the static programs", ("sha256sum", "tar")),
     ("install.md", "Install without the package", ("cmake --build", "sudo cmake --install")),
     ("maintain.md", "Drain a host", ("muster drain on",)),
@@ -83,10 +84,19 @@ def a_keyring_is_not_installed_through_a_link(hosts):
     hosts.must("n1", "mkdir /etc/serf /etc/private; muster keygen --keyring /etc/serf/keyring")
     for page, heading in (("security.md", "Encrypt with a shared keyring"), ("serf.md", "Convert the configuration"),
                           ("security.md", "Give a host the current keyring"),
-                          ("security.md", "Evict without invitations")):
+                          ("security.md", "Evict without invitations"),
+                          ("form-a-cluster.md", "Form a cluster from seeds")):
         hosts.must("n1", "cp /etc/serf/keyring /root; ln -sfT /etc/private /var/lib/muster/keyring")
         hosts.must("n1", block(page, heading, "-m 600"))
         hosts.must("n1", "cmp /etc/serf/keyring /var/lib/muster/keyring; test ! -e /etc/private/keyring")
+
+
+@scene("place 1 empty")
+def the_way_back_to_serf_copies_no_file_of_root(hosts):
+    hosts.must("n1", "mkdir /etc/serf; echo old >/etc/serf/keyring; (umask 077; echo private >/etc/private)")
+    hosts.must("n1", "ln -s /etc/private /var/lib/muster/keyring; chmod 755 /var/lib/muster")
+    check("Permission denied" in paste(hosts, "n1", block("serf.md", "Roll back"))[1], "the failure is not shown")
+    check_equal(hosts.must("n1", "cat /etc/serf/keyring"), "old\n", "Serf's keyring")
 
 
 @scene("place 1 invited")

@@ -113,6 +113,7 @@ class Place:
             if voters:
                 text += f"voter = true\nexpect = {len(self.names)}\n"
             self.write(name, "/etc/muster/musterd.toml", text)
+            self.perform(f"open {name}")
         for name in self.names:
             self.must(name, "systemctl start musterd")
         self._wait_for_cluster(voters)
@@ -193,6 +194,8 @@ class Place:
             target, path = text.split()
             self.must(name, f"cp -p {path} /mnt/copied")
             self.must(target, f"mv /mnt/copied {path}")
+        elif word == "open":
+            self.write(name, "/etc/muster/conf.d/open.toml", "allow_unencrypted = true\n")
         elif word == "kill":
             self.must(name, "systemctl kill --signal=KILL musterd")
         elif word == "start":

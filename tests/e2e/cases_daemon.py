@@ -49,7 +49,8 @@ def a_port_that_is_taken_is_refused_with_a_hint(run):
 
 @case(budget=30)
 def an_address_that_is_not_here_is_refused(run):
-    done = musterd("--node=n", "--bind=192.0.2.7:7946", f"--api={run.directory}/n.sock", "--ephemeral")
+    done = musterd("--node=n", "--bind=192.0.2.7:7946", f"--api={run.directory}/n.sock", "--ephemeral",
+                   "--allow-unencrypted")
     check_says(done, 1, "192.0.2.7:7946")
     done = musterd("--node=n", f"--bind={run.cluster().address()}", "--advertise=0.0.0.0",
                    f"--api={run.directory}/n.sock", "--ephemeral")

@@ -17,7 +17,7 @@ def validate_names_the_files_that_it_read(run):
     extra.parent.mkdir(parents=True)
     for path in (main, extra, extra.with_suffix(".conf")):
         path.touch()
-    done = run_in(None, BINARIES["musterd"], f"--config={main}", "--ephemeral", "--validate")
+    done = run_in(None, BINARIES["musterd"], f"--config={main}", "--ephemeral", "--bind=::1", "--validate")
     warning, _, files = done.stderr.partition("\n")
     check(f"skipped {extra.with_suffix('.conf')}" in warning, done.stderr)
     check_equal((done.stdout, files), ("configuration is valid\n", f"read {main}\nread {extra}\n"), "the output")

@@ -4,31 +4,25 @@ import shutil
 
 from cases_backup import back_up, restore
 from cases_data_loss import losses
-from harness.agents import run_in
 from harness.cases import case
 from harness.enrolment import Admin, data_of, form_enrolled, succeeds
 from harness.recorder import Recorder, hook
 from harness.waiting import check, check_equal, wait_until
-from lockouts import Deployments, check_move, is_encrypted, new_key, refusal, restart, with_variables
+from lockouts import (Deployments, check_move, is_encrypted, new_key, refusal, refusal_beyond_loopback, restart,
+                      with_variables)
 
 
 @case(budget=60, needs="muster")
 def a_lost_key_variable_stops_the_start_also_after_a_restore(run):
-    agent = with_variables(run.cluster().add("muster", data=True), MUSTER_ENCRYPT_KEY="").start()
-    check(not is_encrypted(agent), "a first start with an empty variable")
-    agent.wait_for_log("MUSTER_ENCRYPT_KEY is empty")
-    agent.terminate()
-    backup = back_up(with_variables(agent, MUSTER_ENCRYPT_KEY=new_key()).start())
+    agent = with_variables(run.cluster().add("muster", data=True), MUSTER_ENCRYPT_KEY=new_key()).start()
+    (data_of(agent) / "key-variable").write_text("MUSTER_ENCRYPT_KEY")  # as 0.5.10 left it
+    backup = back_up(agent)
     agent.kill()
-    with_variables(agent, MUSTER_ENCRYPT_KEY="")
-    check("MUSTER_ENCRYPT_KEY, which is now empty" in refusal(agent), "the cause")
+    check("no encryption key" in refusal_beyond_loopback(with_variables(agent, MUSTER_ENCRYPT_KEY="")), "the cause")
     shutil.rmtree(data_of(agent))
     check_equal(restore(with_variables(agent), backup).returncode, 0, "the exit code of the restore")
-    check("MUSTER_ENCRYPT_KEY, which is now unset" in refusal(agent), "the cause after the restore")
-    check_equal(run_in(None, *agent.command([]), "--validate").returncode, 0, "the exit code of --validate")
-    for variables in ({"MUSTER_ALLOW_UNENCRYPTED": "true"}, {}):  # The setting is needed for one start only.
-        check(not is_encrypted(with_variables(agent, **variables).start()), f"encryption with {variables}")
-        agent.terminate()
+    check("no encryption key" in refusal_beyond_loopback(agent), "the cause after the restore")
+    check(not is_encrypted(agent.start()), "encryption on loopback, where the leftover file is ignored")
 
 
 @case(budget=60, needs="muster")

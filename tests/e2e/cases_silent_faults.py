@@ -25,8 +25,8 @@ def first_status(manager):
 @case(needs=("muster", "root"), budget=120)
 def doctor_and_the_status_line_say_when_other_hosts_can_use_plain_gossip(run):
     host, cluster = run.closing(World(1)).hosts[0], run.cluster()
-    for config, bind, is_open in (("", None, True), ("", "0.0.0.0", True), ("", "127.0.0.1", False),
-                                  ("allow_unencrypted = true\n", None, False), (KEY, None, False),
+    for config, bind, is_open in (("", "127.0.0.1", False), ("allow_unencrypted = true\n", None, False),
+                                  (KEY, None, False), (KEY + "[swim]\nverify_incoming = false\n", "0.0.0.0", True),
                                   (KEY + "[swim]\nverify_incoming = false\n", None, True),
                                   (KEY + "[swim]\nverify_outgoing = false\n", None, True)):
         agent = cluster.add("muster", host=host, bind=bind, config=config, rpc=False)

@@ -5,6 +5,7 @@ import signal
 
 from harness.agents import run_in
 from harness.enrolment import data_of, form_enrolled, succeeds
+from harness.open_gossip import beyond_loopback
 from harness.recorder import Recorder, hook
 from harness.waiting import check_equal, wait_until
 
@@ -22,10 +23,15 @@ def is_encrypted(agent):
     return agent.json("info")["serf"]["encrypted"] == "true"
 
 
-def refusal(agent):
-    done = run_in(None, *agent.command([]))
+def refusal(agent, *flags):
+    done = run_in(None, *agent.command([]), *flags)
     check_equal(done.returncode, 2, f"the exit code without the key: {done.stderr}")
     return done.stderr
+
+
+def refusal_beyond_loopback(agent):
+    with beyond_loopback(agent.ip) as bind:
+        return refusal(agent, bind)
 
 
 def restart(agent):

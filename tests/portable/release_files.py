@@ -36,7 +36,7 @@ def unpack_image(run, arch):
 
 
 class PackagedAgent(MusterAgent):
-    """An agent with default settings. Subclasses define how its programs start."""
+    """An agent with default settings, and permission to run open. Subclasses define how its programs start."""
 
     def __init__(self, cluster, name, host, *flags):
         super().__init__(name, host.ip, cluster.directory, namespace=host.namespace, profile="lan", rpc=False,
@@ -44,7 +44,8 @@ class PackagedAgent(MusterAgent):
         cluster.agents.append(self)
 
     def flags(self, seeds):
-        return [f"--node={self.name}", *(f"--join={seed}" for seed in seeds), *self.extra]
+        access = [] if any(flag.startswith("--identity") for flag in self.extra) else ["--allow-unencrypted"]
+        return [f"--node={self.name}", *(f"--join={seed}" for seed in seeds), *access, *self.extra]
 
 
 class ChrootedAgent(PackagedAgent):

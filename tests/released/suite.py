@@ -3,6 +3,7 @@ import argparse
 import collections
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -64,6 +65,17 @@ def extract(commit: str, tree: Path) -> None:
     subprocess.run(["tar", "-x", "-C", tree], input=archive, check=True)
     (ROOT / "build").mkdir(exist_ok=True)
     (tree / "build").symlink_to(ROOT / "build")
+    take_upgrade_step(tree / "tests/interop/harness")
+
+
+def take_upgrade_step(folder: Path) -> None:
+    """Makes a harness set allow_unencrypted for its open agents, as the changelog tells an operator to."""
+    if (folder / "open_gossip.py").exists():
+        return
+    shutil.copy(ROOT / "tests/interop/harness/open_gossip.py", folder)
+    agents = folder / "agents.py"
+    text = agents.read_text().replace("*self.command(seeds)", "*allow_open_gossip(self, self.command(seeds))")
+    agents.write_text(f"{text}from .open_gossip import allow_open_gossip\n")
 
 
 def harness(tree: Path, *arguments: str) -> list[str]:

@@ -54,7 +54,7 @@ def agents(name: str, summary: str, command: str, limit_minutes: float, *, needs
 
 def systemd(name: str, release: str, options: str, paths: tuple[str, ...]) -> Step:
     return Step(name, f"the package under a real systemd, in containers of {release}",
-                bash(f"tests/systemd/run.sh {options}"), Load.WAITING, 20, needs=("release",),
+                bash(f"tests/systemd/run.sh {options}"), Load.WAITING, 20, needs=("release", "serf", "previous"),
                 packages=("harness", "faults", "bootstrap", "deb", "systemd"), counts_cases=True, needs_root=True,
                 online=True, paths=paths)
 

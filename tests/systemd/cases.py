@@ -14,6 +14,7 @@ from pathlib import Path
 import credentials
 import failing_hook
 import one_host
+import open_hosts
 import recipes
 import runtimes
 import scripts
@@ -590,7 +591,7 @@ def start_dns_agent(machine, name, address, domain):
                   f'[[provide]]\nname = "web"\nport = 80\naddress = "{address}"\ncheck = "none"\n')
     machine.run("systemd-run", f"--unit={name}", "--service-type=notify", "musterd", f"--config=/root/{name}.toml",
                 "--ephemeral", f"--api=/run/{name}.sock", f"--bind={address}:17946", f"--dns-addr={address}",
-                f"--http-addr={address}:17374")
+                f"--http-addr={address}:17374", "--allow-unencrypted")
 
 
 @case("the systemd-resolved recipe sends only muster's domain to the agent, also after restarts")
@@ -661,7 +662,7 @@ def enrolled(w):
         each.run("muster", "wait", "--members", "3", "--timeout", "30s")
 
 
-CASES += credentials.CASES + scripts.CASES + failing_hook.CASES
+CASES += credentials.CASES + open_hosts.CASES + scripts.CASES + failing_hook.CASES
 case("the README's tour works after the install guide, also where the agent already runs")(tour.follow)
 case("a unit that is ordered after the agent reads the cluster's view despite a late link")(tour.start_behind_late_link)
 

@@ -11,6 +11,7 @@ from tour import block, expect, shell
 KEYRING = "/etc/credstore/musterd.keyring"
 COPIES = "/run/muster-credentials"
 CONFIG = "/etc/muster/musterd.toml"
+OPEN = "allow_unencrypted = true\n"
 DROP_INS = "/etc/systemd/system/musterd.service.d"
 LXC_DROP_IN = "/run/systemd/system/service.d/zzz-lxc-service.conf"
 CASES = []
@@ -110,7 +111,7 @@ def first_host(container, ordinary):
 
 @case("a container starts without a secret, and each `muster enrol` takes effect at the next restart")
 def invited_host(container, ordinary):
-    container.write(CONFIG, "")
+    container.write(CONFIG, OPEN)
     restart(container)
     check(not is_encrypted(container), "the agent has a key")
     expect_copies(container)
@@ -129,6 +130,8 @@ def upgraded_host(container, ordinary):
     shell(ordinary, block("muster init"))
     enrol(container, ordinary, "not-the-host-name")
     drop_in(container, "ExecStartPre=\nEnvironment=")
+    fails(container, "systemctl", "restart", "musterd")
+    container.write(CONFIG, OPEN)
     restart(container)
     check(not is_encrypted(container), "the agent has a key")
     container.run("rm", "-r", DROP_INS)
@@ -140,7 +143,7 @@ def upgraded_host(container, ordinary):
 def shared_keyring(container, ordinary):
     keyring = make_keyring(container)
     for host in container, ordinary:
-        host.write(CONFIG, "")
+        host.write(CONFIG, OPEN if host is ordinary else "")
         restart(host)
     fails(ordinary, "muster", "join", container.address)
     ordinary.write(KEYRING, keyring, 0o600)

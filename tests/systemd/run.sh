@@ -12,7 +12,8 @@
 # The tests run in their own namespaces, so their processes and network are removed however the script exits.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-export PYTHONDONTWRITEBYTECODE=1 LC_ALL=C
+SERF=${SERF:-$(tests/support/unpack.sh serf)/serf}
+export SERF PYTHONDONTWRITEBYTECODE=1 LC_ALL=C
 python3 -u tests/systemd/cases.py --prepare "$@"
 exec unshare --net --mount --pid --fork --kill-child --mount-proc \
     python3 -u tests/systemd/cases.py "$@"

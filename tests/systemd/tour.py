@@ -41,7 +41,7 @@ def install(machine, *, running):
     machine.run("rm", "-f", "/root/muster-admin.key")
     machine.run("dpkg", "-i", "/root/muster.deb")
     if running:
-        machine.write("/etc/muster/musterd.toml", "")
+        machine.write("/etc/muster/musterd.toml", "allow_unencrypted = true\n")
         machine.run("systemctl", "enable", "--now", "musterd")
 
 

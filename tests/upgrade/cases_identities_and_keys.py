@@ -3,7 +3,7 @@ from cases_upgrade import TODAY, use
 from harness.cases import Run
 from harness.enrolment import form_enrolled, succeeds
 from harness.waiting import check, wait_until
-from lockouts import Deployments, check_move, is_encrypted, new_key, refusal, with_variables
+from lockouts import Deployments, check_move, is_encrypted, new_key, refusal_beyond_loopback, with_variables
 from releases import Programs, case_for_each_release
 
 
@@ -13,8 +13,7 @@ def a_key_from_a_variable_survives_an_upgrade_and_a_downgrade(run: Run, previous
     for programs in (previous, TODAY, previous, TODAY):
         check(is_encrypted(use(agent, programs).start()), f"encryption with {programs}")
         agent.terminate()
-    check("MUSTER_ENCRYPT_KEY" in refusal(with_variables(agent)), "the refusal names the variable")
-    check("MUSTER_ENCRYPT_KEY" in refusal(use(agent, previous)), "the release refuses too")
+    check("no encryption key" in refusal_beyond_loopback(with_variables(agent)), "the refusal without the variable")
 
 
 @case_for_each_release(budget=120)

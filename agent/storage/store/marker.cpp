@@ -6,8 +6,6 @@
 #include <cerrno>
 
 #include "agent/platform/os/descriptor.h"
-#include "agent/platform/os/read_file.h"
-#include "agent/platform/os/replace_file.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::store {
@@ -26,19 +24,6 @@ Result<void> set_marker(const std::string& path, bool present) {
         return {};
     const std::string reason = errno_text(errno);
     return Error{(present ? "cannot create " : "cannot remove ") + path + ": " + reason};
-}
-
-Result<void> set_key_markers(const std::string& directory, bool has_own_keyring,
-                             const std::string& variable) {
-    const std::string path = directory + key_variable_marker;
-    if (auto result = variable.empty() ? Result<void>() : set_marker(path, true); !result)
-        return result;
-    if (auto result = set_marker(directory + encrypted_marker, has_own_keyring); !result)
-        return result;
-    if (variable.empty())
-        return set_marker(path, false);
-    const Result<Bytes> stored = os::read_file(path, variable.size() + 1);
-    return stored && *stored == variable ? Result<void>() : os::replace_file(path, variable, 0600);
 }
 
 bool sync_parent(const std::string& path) {

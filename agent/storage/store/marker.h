@@ -11,9 +11,6 @@ namespace muster::store {
 
 // The last run used the data directory's own keyring file.
 inline constexpr char encrypted_marker[] = "/encrypted";
-// The last run got its keys through an environment variable. This marker also holds the variable's
-// name, unless the disk was full.
-inline constexpr char key_variable_marker[] = "/key-variable";
 // election.state has been written.
 inline constexpr char voter_marker[] = "/voter";
 // member-data has been written.
@@ -28,11 +25,6 @@ bool may_exist(const std::string& path);
 
 // Creates or removes the marker at `path`. If that changes anything, blocks until it is on disk.
 Result<void> set_marker(const std::string& path, bool present);
-
-// Sets encrypted_marker and key_variable_marker in `directory`. If the keys have moved from one
-// source to the other, a crash or an error leaves at least one of the markers.
-Result<void> set_key_markers(const std::string& directory, bool has_own_keyring,
-                             const std::string& variable);
 
 // Syncs the directory that contains `path`. Returns false and leaves errno set on failure.
 bool sync_parent(const std::string& path);

@@ -66,7 +66,8 @@ class Muster(Agent):
     def _command(self, seeds: list[str]) -> list[str]:
         bind = [] if self._binds_wildcard else [f"--bind={self.host.ip}"]
         return [os.environ["MUSTERD"], "--config=musterd.toml", f"--node={self.name}", *bind,
-                f"--api={self._socket}", f"--data-dir={self.host.folder}/data", f"--join={','.join(seeds)}"]
+                "--allow-unencrypted", f"--api={self._socket}", f"--data-dir={self.host.folder}/data",
+                f"--join={','.join(seeds)}"]
 
     def _connect(self) -> socket.socket:
         connection: socket.socket = rpc.unix(self._socket)()

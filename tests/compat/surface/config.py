@@ -165,7 +165,7 @@ class Prober:
         wait_until(lambda: agent.process.poll() is not None or entries(), DEADLINE, "the agent start")
         keys = {entry["key"] for entry in entries() if entry["source"] == "environment"}
         agent.close()
-        # Each probe is a first start. An agent refuses to start if its last run had a key variable that is now gone.
+        # Each probe is a first start.
         shutil.rmtree(os.path.join(self.run.directory, settings.get("data_dir", "fallback")), ignore_errors=True)
         return keys | ({"tag"} if "tag.a" in keys else set())
 

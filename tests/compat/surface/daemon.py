@@ -6,7 +6,7 @@ import signal
 from harness.agents import BINARIES, ENVIRONMENT, run_in
 from harness.cases import Run
 from harness.cluster import Cluster
-from harness.enrolment import data_of
+from harness.open_gossip import beyond_loopback
 
 from .items import Surface
 from .programs import DEADLINE, KEY, json_lines, write_file
@@ -73,10 +73,10 @@ def collect_agents(cluster: Cluster, surface: Surface) -> None:
 def collect_key_variable(cluster: Cluster, surface: Surface) -> None:
     agent = cluster.add("muster", data=True, under=["env", f"MUSTER_ENCRYPT_KEY={KEY}"]).start()
     agent.terminate(signal.SIGUSR1)
-    surface.add("content of the file key-variable", (data_of(agent) / "key-variable").read_text())
     agent.under = []
-    surface.add("musterd without the variable that held its key",
-                f"exit {agent.start(wait=False).wait_ended(DEADLINE)}")
+    with beyond_loopback(agent.ip) as bind:
+        done = run_in(None, *agent.command([]), bind)
+    surface.add("musterd without the variable that held its key", f"exit {done.returncode}")
 
 
 def collect(run: Run, surface: Surface) -> None:

@@ -24,6 +24,8 @@ VARIANTS = ("event", "Event", "type", "Type", "step")
 BY_CHANCE = ("from_base64", "by_base64", "FromBase64", "ByBase64")
 # The endings of items that are null or absent unless the programs were built from a git checkout.
 BY_BUILD = ("version: .commit", ".agent.commit")
+# Recorded items that the changelog has withdrawn. No agent writes this file, and one that finds it ignores it.
+WITHDRAWN = ("content of the file key-variable",)
 
 
 class Surface:
@@ -63,7 +65,7 @@ class Surface:
 def read_released(release: str, area: str) -> dict[str, str]:
     path = RELEASED / release / f"{area}.txt"
     lines = path.read_text(encoding="utf-8").splitlines() if path.exists() else []
-    return dict(line.split("\t") for line in lines if not line.startswith("#"))
+    return dict(line.split("\t") for line in lines if not line.startswith(("#", *WITHDRAWN)))
 
 
 def write_released(area: str, items: dict[str, str]) -> None:

@@ -11,6 +11,7 @@ import socket
 import subprocess
 
 from . import namespaces, packing
+from .open_gossip import allow_open_gossip
 from .rpc import Closed, EventStream, Rpc, address, unix
 from .waiting import Expired, check, wait_until
 
@@ -74,8 +75,9 @@ class Agent:
         """Starts it, joining `seeds` (agents, or addresses as text)."""
         self.close_rpc()
         seeds = [seed.ip if isinstance(seed, Agent) else seed for seed in seeds]
+        command = allow_open_gossip(self, self.command(seeds))
         with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(command_in(self.namespace, *self.command(seeds)), stdin=subprocess.DEVNULL,
+            self.process = subprocess.Popen(command_in(self.namespace, *command), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log, env=ENVIRONMENT, start_new_session=True,
                                             cwd=self.directory)
         self.status = "alive"

@@ -7,11 +7,11 @@ muster_test(daemon_tests
     hook_tables_test.cpp
     import_serf_test.cpp
     journal_options_test.cpp
-    key_variables_test.cpp
     keyring_source_test.cpp
     load_test.cpp
     sd_notify_test.cpp
     service_identity_test.cpp
+    open_gossip_test.cpp
     options_test.cpp
     provide_tables_test.cpp
     rehearse_test.cpp

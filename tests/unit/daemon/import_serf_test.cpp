@@ -117,7 +117,7 @@ TEST_CASE("import_serf: uses a keyring path that the service can write") {
     CHECK(settings_of(made).agent.keyring_file == "/var/lib/muster/keyring");
     CHECK(has_note(made,
                    "keyring_file: copy it to where musterd.service can update it: install -D "
-                   "-m 600 -o muster /etc/serf/keys /var/lib/muster/keyring"));
+                   "-m 600 -o muster -T /etc/serf/keys /var/lib/muster/keyring"));
 }
 
 TEST_CASE("import_serf: a key without an equivalent gets a note with advice") {
@@ -335,7 +335,7 @@ TEST_CASE("import_serf: the keyring's path is quoted in the suggested command") 
     CHECK_THAT(imported_flags({"-keyring-file=/it's; x"}).notes,
                Catch::Matchers::VectorContains(std::string(
                    "keyring_file: copy it to where musterd.service can update it: "
-                   "install -D -m 600 -o muster '/it'\\''s; x' /var/lib/muster/keyring")));
+                   "install -D -m 600 -o muster -T '/it'\\''s; x' /var/lib/muster/keyring")));
 }
 
 TEST_CASE("read_flags: import-serf passes the arguments after -- on unparsed") {
@@ -366,4 +366,16 @@ TEST_CASE("read_flags: a flag of Serf's or Consul's gets one hint, without its v
         {{"agent"}, "unexpected argument 'agent' (musterd is the agent, so omit it)"},
     }));
     CHECK(read_flags(arguments, all_options()).errors == Words{error});
+}
+
+TEST_CASE("import_serf: allows unencrypted gossip only if Serf has no key, and says so") {
+    const std::string key = test::key_of('a', 32).base64();
+    const auto [flag, is_open] =
+        GENERATE_COPY(table<std::string, bool>({{"-node=a", true},
+                                                {"-encrypt=", true},
+                                                {"-encrypt=" + key, false},
+                                                {"-keyring-file=/k", false}}));
+    const ImportResult made = imported_flags({flag, "-tag=role=web"});
+    CHECK(settings_of(made).allow_unencrypted == is_open);
+    CHECK(has_note(made, "encrypt_key: Serf has no key") == is_open);
 }

@@ -1,0 +1,116 @@
+#include "daemon/config/open_gossip.h"
+
+#include <catch2/catch.hpp>
+#include <map>
+
+#include "agent/features/hosts/identity.h"
+#include "tests/support/keys.h"
+
+using namespace muster;
+
+namespace {
+
+// A host on which root starts the agent. Keyring files hold one key in base64.
+struct KeyedHost {
+    const std::string key = test::key_of('a', 32).base64();
+    std::map<std::string, std::string> variables = {};
+    std::map<std::string, std::string> files = {
+        {"/ring", key},
+        {"/credentials/keyring", key},
+        {"/identity", hosts::write_identity({"n1", test::key_of('b', 32)})},
+        {"/etc/muster/musterd.toml", ""}};
+
+    Environment environment() const {
+        Environment result;
+        result.host_name = "n1";
+        result.is_root = true;
+        result.variable = [this](const char* name) {
+            return variables.contains(name) ? variables.at(name).c_str() : nullptr;
+        };
+        result.exists = [this](const std::string& path) { return files.contains(path); };
+        result.read_file = [this](const std::string& path) -> Result<std::string> {
+            return files.at(path);
+        };
+        result.read_credential = result.read_keyring = [this](const std::string& path) {
+            return files.contains(path) ? swim::read_keyring(files.at(path)) : Error{"missing"};
+        };
+        return result;
+    }
+
+    LoadedConfig load(const std::vector<std::string>& arguments) const {
+        LoadedConfig loaded = muster::load(arguments, environment());
+        REQUIRE(loaded.errors == std::vector<std::string>{});
+        return loaded;
+    }
+
+    // Returns an empty string if the agent starts.
+    std::string refusal(const std::vector<std::string>& arguments = {}) const {
+        Settings settings = load(arguments).settings;
+        const Result<void> result = refuse_open_gossip(settings, environment());
+        return result ? "" : result.error().text;
+    }
+
+    std::string warning(std::vector<std::string> arguments = {}) const {
+        arguments.emplace_back("--validate");
+        return missing_key_warning(load(arguments), environment());
+    }
+};
+
+}  // namespace
+
+TEST_CASE("open gossip: every source of a key counts, unless it is empty") {
+    KeyedHost host;
+    const std::map<std::string, std::string> sources = {{"MUSTER_ENCRYPT_KEY", host.key},
+                                                        {"MUSTER_KEYRING", "/ring"},
+                                                        {"MUSTER_IDENTITY", "/identity"},
+                                                        {"CREDENTIALS_DIRECTORY", "/credentials"},
+                                                        {"MUSTER_ALLOW_UNENCRYPTED", "true"}};
+    for (const auto& [name, value] : sources) {
+        CAPTURE(name);
+        host.variables = {{name, value}};
+        CHECK(host.refusal().empty());
+        CHECK(host.warning().empty());
+        host.variables = {{name, ""}};
+        CHECK_THAT(host.refusal(), Catch::Contains("allow_unencrypted"));
+        CHECK_THAT(host.warning(), Catch::Contains("allow_unencrypted"));
+    }
+    host.files["/var/lib/muster/keyring"] = host.key;
+    CHECK(host.refusal().empty());
+}
+
+TEST_CASE("open gossip: an agent on loopback needs no key, and stays there") {
+    const KeyedHost host;
+    for (const char* const flag : {"--bind=127.0.0.5", "--bind=[::1]:7946", "--bind=localhost",
+                                   "--interface=lo", "--allow-unencrypted"}) {
+        CHECK(host.warning({flag}).empty());
+    }
+    CHECK_FALSE(host.refusal({"--advertise=127.0.0.1"}).empty());
+
+    const bool has_key = GENERATE(false, true);
+    Settings settings = host.load({"--bind=127.0.0.1"}).settings;
+    if (has_key)
+        settings.agent.keyring = *swim::read_keyring(host.key);
+    settings.agent.interface.emplace();
+    CHECK(refuse_open_gossip(settings, host.environment()));
+    CHECK(settings.agent.interface.has_value() == has_key);
+}
+
+TEST_CASE("open gossip: the refusal names an identity that is unused or lost") {
+    KeyedHost host;
+    host.files["/var/lib/muster/hosts"] = "";
+    CHECK_THAT(host.refusal(), Catch::Contains("its identity is missing"));
+    CHECK_THAT(host.warning(), Catch::Contains("its identity is missing"));
+    host.files["/etc/credstore/musterd.identity"] = host.files["/identity"];
+    CHECK_THAT(host.refusal(), Catch::Contains("did not get the service's identity") &&
+                                   !Catch::Contains("allow_unencrypted"));
+    CHECK(host.warning().empty());
+}
+
+TEST_CASE("open gossip: --validate knows the service's credentials") {
+    KeyedHost host;
+    const std::vector<std::string> service = {"--config=/etc/muster/musterd.toml"};
+    CHECK_FALSE(host.warning(service).empty());
+    const std::string name = GENERATE("identity", "keyring");
+    host.files["/etc/credstore/musterd." + name] = host.files["/identity"];
+    CHECK(host.warning(service).empty());
+}
