@@ -322,6 +322,7 @@ def emptied_voters_that_return_together_create_no_second_set(hosts):
     for name in hosts.names:
         hosts.write(name, "/etc/muster/musterd.toml", 'join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]\n')
         hosts.write(name, VOTER_FILE, block("leader.md", "Add voters", "voter = true"))
+        hosts.perform(f"open {name}")
         hosts.perform(f"start {name}")
     recover_on_n1(hosts)
     for name in OLD_VOTERS:
