@@ -80,7 +80,7 @@ def an_error_of_the_wait_fences_no_host(hosts):
     hosts.perform("go-on n1")
 
     # The restarted agent lists n2 as failed without knowing. The first wait lasts until the crash.
-    waiting = hook("n2", script.replace("--timeout 10s", "--timeout 5m").replace("--timeout 2s", "--timeout 1m"))
+    waiting = hook("n2", script.replace("--timeout 10s", "--timeout 5m").replace("--timeout 1s", "--timeout 1m"))
     hosts.must("n1", f"(set +e; {waiting}; echo $? > /mnt/status) &> /dev/null &")
     hosts.until("n1", """ss -xp | grep '"muster"'""")
     hosts.perform("kill n1")
