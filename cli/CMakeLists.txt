@@ -72,6 +72,7 @@ add_library(muster_cli STATIC
     help.cpp
     member_option.cpp
     member_patterns.cpp
+    stopped_hosts.cpp
     table.cpp)
 target_link_libraries(muster_cli
     PUBLIC muster_api_client

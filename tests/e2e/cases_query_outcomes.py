@@ -2,6 +2,7 @@
 import json
 
 from harness.cases import case
+from harness.enrolment import form_enrolled, succeeds
 from harness.recorder import hook
 from harness.rpc import Rpc
 from harness.waiting import check, check_equal
@@ -42,3 +43,17 @@ def a_query_reports_the_outcome_of_each_member(run):
     run.closing(Rpc(web.connect)).stream("query:other")
     text = webdb.cli("query", "other", "--timeout=2s").stdout
     check("no subscribed client responded" in text, text)
+
+
+@case(budget=90)
+def a_query_that_requires_all_names_a_host_that_is_shut_down(run):
+    cluster = run.cluster()
+    here, away = (cluster.add("muster", data=True, config=hook("ping", "query:ping", shell="true")) for _ in range(2))
+    form_enrolled([here, away])
+    check_equal(succeeds(here, "query", "ping", "--require-all").stderr, "", "the warnings while both run")
+    away.terminate()
+    succeeds(here, "wait", f"--member={away.name}=left", "--timeout=30s")
+    warnings = succeeds(here, "query", "ping", "--require-all").stderr
+    check(warnings.endswith(f"do not get the query: {away.name}\n"), warnings)
+    check_equal(succeeds(here, "query", "ping", "--require-all", f"--member={here.name}").stderr, "",
+                "the warnings of a query for another member")
