@@ -25,13 +25,13 @@ std::vector<std::string> known_filters() {
 
 // Returns the filter that was probably meant, or an empty string. A long common prefix makes
 // unrelated names look similar, such as `member-down` and `member-join`. Beyond a single typo, the
-// last words must therefore begin with the same letter.
+// names may therefore differ only in missing or extra letters.
 std::string suggested_filter(const std::string& word, const std::vector<std::string>& known) {
     const std::string closest = format::closest_match(word, known);
-    const std::size_t prefix = closest.rfind('-') + 1;
-    const bool has_other_last_word = prefix > 0 && word.starts_with(closest.substr(0, prefix)) &&
-                                     !word.starts_with(closest.substr(0, prefix + 1));
-    return has_other_last_word && format::edit_distance(word, closest) > 1 ? "" : closest;
+    const std::size_t extra_letters =
+        std::max(word.size(), closest.size()) - std::min(word.size(), closest.size());
+    return format::edit_distance(word, closest) <= std::max<std::size_t>(extra_letters, 1) ? closest
+                                                                                           : "";
 }
 
 Error unknown_event_error(std::string_view filter) {

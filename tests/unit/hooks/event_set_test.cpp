@@ -82,10 +82,13 @@ TEST_CASE("EventSet: a list element is one filter even if it has commas or space
 }
 
 TEST_CASE("EventSet: a common prefix is no reason for a suggestion") {
-    for (const char* name : {"member-down", "member-dead", "member-up"})
+    for (const char* name :
+         {"member-down", "member-dead", "member-up", "member-restart", "member-return"}) {
         CHECK_THAT(error(name), !Contains("did you mean"));
+    }
     CHECK_THAT(error("member-fail"), Contains("did you mean 'member-failed'?"));
-    CHECK_THAT(error("member-left"), Contains("did you mean 'member-leave'?"));
+    CHECK_THAT(error("member-rejoin"), Contains("did you mean 'member-join'?"));
+    CHECK_THAT(error("quorum-gained"), Contains("did you mean 'quorum-regained'?"));
     CHECK_THAT(error("member-koin"), Contains("did you mean 'member-join'?"));
 }
 
