@@ -86,6 +86,9 @@ TEST_CASE("Joins: a join that reaches only the node itself fails, at any of its 
     REQUIRE(sim.run_until([&] { return sim.outcome(request) != nullptr; }, 30s));
     CHECK(sim.outcome(request)->succeeded == 0);
     CHECK_FALSE(sim.outcome(request)->error.empty());
+    REQUIRE(sim.outcome(request)->failures.size() == 1);
+    CHECK(sim.outcome(request)->failures[0].peer == alias);
+    CHECK_THAT(sim.outcome(request)->failures[0].error, Catch::Contains("leads back"));
     CHECK(sim.node(host).member_count() == 1);
 
     // Another member among the seeds makes it succeed.

@@ -111,6 +111,27 @@ TEST_CASE("PushPull: a join that reaches only this node fails") {
     CHECK(s.out.push_pulls[1].error.find("has not announced itself yet") != std::string::npos);
 }
 
+TEST_CASE("PushPull: a join tells its own reply from that of a moving peer that lists only it") {
+    Script s(quiet());
+    PushPullMessage own;
+    own.join = true;
+    own.nodes = {{"n1", endpoint(1).ip(), 7946, "meta", 1, 0, vsn}};
+    PushPullMessage of_peer = own;
+    of_peer.user_state = "the peer's state";
+    const auto error_of = [&](const PushPullMessage& reply) {
+        const StreamId id = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
+        s.swim().receive_stream(s.now, id, endpoint(2), reply, s.out);
+        return s.out.push_pulls.back().error;
+    };
+    using Catch::Matchers::Contains;
+    CHECK_THAT(error_of(of_peer), Contains("has not announced itself yet"));
+    // The request arrives here through another address of this host.
+    s.swim().receive_stream(s.now, {4, true}, endpoint(2), own, s.out);
+    own.user_state = "user state";
+    CHECK(error_of(own) == "that address leads back to this agent");
+    CHECK_THAT(error_of(of_peer), Contains("has not announced itself yet"));
+}
+
 TEST_CASE("PushPull: reports a stream failure, a remote error or an unexpected response") {
     Script s(quiet());
     const StreamId id = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
