@@ -143,6 +143,14 @@ bool Fleet::has_leader() const {
     });
 }
 
+void Fleet::look_up_leader() {
+    for (const HostId host : running()) {
+        const election::LeaderStatus status = sim_.leader(host);
+        if (!status.presumed() || (!has_leader() && !status.leader))
+            (void)sim_.leader_request(host, election::QueryLeader{});
+    }
+}
+
 Duration Fleet::reunite(Duration bound) {
     const TimePoint start = sim_.now();
     while (!split().empty() && sim_.now() < start + bound)

@@ -34,6 +34,9 @@ public:
     std::string split() const;
     // Returns true if all running hosts name the same leader, which has all candidates as voters.
     bool has_leader() const;
+    // Makes the hosts that may have missed the last election ask the voters. An agent does so every
+    // 10 s, whereas a node by itself asks only once after the leader's announcement.
+    void look_up_leader();
     // Runs until the running hosts are one cluster, and returns how long that took. Fails the test
     // after `bound`.
     Duration reunite(Duration bound);
