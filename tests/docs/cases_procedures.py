@@ -20,7 +20,6 @@ CHAINS = (
     ("maintain.md", "If the voters are lost permanently", ("muster voters recover",)),
     ("maintain.md", "Add voters after a recovery", ("systemctl stop", "find", "muster voters add n2")),
     ("maintain.md", "Restore the whole cluster", ("tar", "musterd restore")),
-    ("security.md", "Encrypt with a shared keyring", ("install -m 600",)),
     ("security.md", "Evict without invitations", ("install -m 600",)),
     ("upgrade.md", "Upgrade each host", ("muster wait --members 3 --leader --voters 3 --timeout 60s",)),
     ("upgrade.md", "Downgrade", ("systemctl stop", "find")),
@@ -82,10 +81,9 @@ def a_rename_is_not_confirmed_while_the_host_is_cut_off(hosts):
 @scene("place 1 empty")
 def a_keyring_is_not_installed_through_a_link(hosts):
     hosts.must("n1", "mkdir /etc/serf /etc/private; muster keygen --keyring /etc/serf/keyring")
-    for page, heading in (("security.md", "Encrypt with a shared keyring"), ("serf.md", "Convert the configuration"),
+    for page, heading in (("form-a-cluster.md", "Form a cluster from seeds"), ("serf.md", "Convert the configuration"),
                           ("security.md", "Give a host the current keyring"),
-                          ("security.md", "Evict without invitations"),
-                          ("form-a-cluster.md", "Form a cluster from seeds")):
+                          ("security.md", "Evict without invitations")):
         hosts.must("n1", "cp /etc/serf/keyring /root; ln -sfT /etc/private /var/lib/muster/keyring")
         hosts.must("n1", block(page, heading, "-m 600"))
         hosts.must("n1", "cmp /etc/serf/keyring /var/lib/muster/keyring; test ! -e /etc/private/keyring")

@@ -54,10 +54,8 @@ def check_locked_out(hosts, name):
 
 def share_a_keyring(hosts):
     hosts.must("n1", "muster keygen --keyring /mnt/first")
-    setting = block("security.md", "Encrypt with a shared keyring", "keyring =")
     for name in hosts.names:
         hosts.write(name, "/etc/muster/musterd.toml", 'join = ["10.0.0.1"]\n')
-        hosts.write(name, "/etc/muster/conf.d/encrypt.toml", setting)
         hosts.must(name, f"install -m 600 /mnt/first {KEYRING}; systemctl start musterd")
     wait_until_all_are_alive(hosts)
 
