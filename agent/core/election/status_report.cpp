@@ -137,10 +137,6 @@ LeaderStatus leader_status(const StatusContext& context) {
     } else {
         context.lookup.fill_non_voter_status(context.now, context.config, state, context.hints,
                                              status);
-        // The voters' responses have only names, and may describe this host before its rebuild.
-        for (LeaderStatus::VoterStatus& voter : status.voters)
-            if (voter.name == context.config.name && std::exchange(voter.reachable, false))
-                --status.reachable;
         if (status.awaiting_bootstrap)
             add_awaited_voters(context, status);
         if (state.has_lost_id() && !status.leader) {
