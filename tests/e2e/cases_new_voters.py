@@ -20,6 +20,10 @@ def voter_ids(agent):
     return {voter["name"]: voter["id"] for voter in agent.json("voters", "list")["voters"]}
 
 
+def gossips_id(agent, voter_id):
+    return any(voter_id in member["Tags"]["muster"] for member in agent.rpc.members())
+
+
 @case(needs="muster", budget=180)
 def a_new_voter_names_the_stopped_voter_and_waits_until_it_is_evicted(run):
     cluster = run.cluster()
@@ -48,9 +52,12 @@ def wait_on_another_host_ends_only_when_an_emptied_voter_votes_again(run):
         leader = next(each for each in voters if each.name == observer.json("leader")["leader"])
         emptied = next(each for each in voters if each is not leader)
         before = voter_ids(leader)[emptied.name]
+        wait_until(lambda: gossips_id(observer, before), 30, "the voter's id in its tag")
         emptied.terminate(stop)
         shutil.rmtree(data_of(emptied))
         emptied.start(observer)
+        # Until then, nothing can tell the observer of a crash that is milliseconds old.
+        wait_until(lambda: not gossips_id(observer, before), 30, "the emptied voter's rejoin")
         wait_for_voters(observer, 3)
         check_equal(voter_ids(leader)[emptied.name] == before, False, f"the lost id still votes after {stop.name}")
 

@@ -72,8 +72,8 @@ public:
 
     // Records a message from another cluster. Returns true if that cluster was not known.
     bool on_foreign_message(TimePoint now, const Message& message);
-    // Call before `hints` get `member`. If a voter has a new id, the responses that list it have
-    // expired, because they describe the voter before its rebuild.
+    // Call before `hints` get `member`. If a voter has a new id or cluster, the responses that
+    // list it expire, because they may describe the voter before its rebuild.
     void before_update(const GossipHints& hints, const MemberHint& member);
     // Records which clusters appear in the tags of live members. Returns those that were not known.
     std::vector<ClusterId> update_clusters(const GossipHints& hints);

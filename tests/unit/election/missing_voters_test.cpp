@@ -155,6 +155,18 @@ TEST_CASE("Election: a rebuilt voter is unreachable from its first tag on") {
         fixture.see("A", seen_of("C", tag));
         CHECK_FALSE(status("A").voters.at(2).reachable);
     }
+    SECTION("and stays so when it has got the record, but does not vote yet") {
+        CandidateTag tag{true, VoterId{5}, no_cluster, 3, 100};
+        fixture.see("X", seen_of("C", tag));
+        look_up();  // the voters have not noticed the crash yet
+        fixture.run({"A"}, 500ms);
+        tag.cluster = fixture.at("A").candidate_tag().cluster;
+        fixture.see("X", seen_of("C", tag));
+        CHECK_FALSE(status("X").leader);
+        look_up();
+        CHECK(status("X").leader);
+        CHECK_FALSE(status("X").voters.at(2).reachable);
+    }
     SECTION("and an earlier response expires, although the voter already has the record") {
         fixture.run({"A"}, 500ms);
         REQUIRE(status("X").leader);
