@@ -13,7 +13,10 @@ import {is_internal, is_trouble} from "./words.js";
  */
 
 /** @typedef {"failed" | "problem" | "left" | "changed" | "joined"} MarkKind */
-/** @typedef {{change: Change, time: number, kind: MarkKind}} Mark */
+/**
+ * `since` is when the change took effect, which may be before it was recorded.
+ * @typedef {{change: Change, time: number, since: number, kind: MarkKind}} Mark
+ */
 
 /**
  * @typedef {object} Lane
@@ -72,8 +75,13 @@ export function build_lanes(changes, members, period) {
     const cluster = [];
     /** @type {Map<string, Lane>} */
     const lanes = new Map(down_at(changes, members, period.start).map(([id, name]) => [id, {id, name, marks: [], was_down: true, rank: ranks.failed}]));
+    let started = null;
     for (const change of changes) {
-        const mark = {change, time: Date.parse(change.time), kind: kind_of(change)};
+        const time = Date.parse(change.time);
+        started = change.event === "start" ? time : started;
+        // A restarted agent lists a member that it cannot reach as failed from the start.
+        const is_unreached = change.event === "member-failed" && change.cause?.kind === "restart";
+        const mark = {change, time, since: is_unreached ? (started ?? time) : time, kind: kind_of(change)};
         if (is_internal(change) || mark.time < period.start || mark.time > period.end)
             continue;
         if (change.member === undefined || change.event === "start") {
@@ -122,16 +130,28 @@ export function spans_of(lane, period) {
         (name === "alive" && is_drained(tags) ? "drained" : (name ?? "none"));
     const {from, tags, tags_before} = events[0].change;
     const spans = [{status: status(from, tags_before ?? tags), start: period.start, end: period.end}];
-    for (const {change, time} of events) {
+    for (const {change, since} of events) {
         const last = spans[spans.length - 1];
         const next = status(change.to, change.tags);
         if (next !== last.status) {
             // The agent's clock may have been set back between two changes.
-            last.end = Math.max(last.start, time);
+            last.end = Math.max(last.start, since);
             spans.push({status: next, start: last.end, end: period.end});
         }
     }
     return spans.filter((span) => span.status !== "none");
+}
+
+/**
+ * Returns the parts of `spans` that are outside all `gaps`.
+ * @param {Span[]} spans
+ * @param {{start: number, end: number}[]} gaps
+ * @returns {Span[]}
+ */
+export function without_gaps(spans, gaps) {
+    return gaps.reduce((parts, gap) => parts
+        .flatMap((span) => [{...span, end: Math.min(span.end, gap.start)}, {...span, start: Math.max(span.start, gap.end)}])
+        .filter((span) => span.start < span.end), spans);
 }
 
 /**

@@ -2,7 +2,8 @@
 //
 // All horizontal positions are SVG percentages, because the Content-Security-Policy forbids inline styles.
 import {by_id, el, set_text, svg} from "./dom.js";
-import {build_lanes, merge_marks, spans_of, with_absent_members} from "./lanes.js";
+import {downtimes_after} from "./downtimes.js";
+import {build_lanes, merge_marks, spans_of, with_absent_members, without_gaps} from "./lanes.js";
 import {has_filters, matching_members} from "./member-list.js";
 import {draw_expanded} from "./paging.js";
 import {id_of, members_shown, present, state} from "./state.js";
@@ -13,6 +14,7 @@ import {view} from "./view.js";
 import {bind_field, member_link, render, target_of} from "./widgets.js";
 import {moment, plural, sentence} from "./words.js";
 
+/** @typedef {import("./downtimes.js").Downtime} Downtime */
 /** @typedef {import("./lanes.js").Mark} Mark */
 /** @typedef {import("./lanes.js").Span} Span */
 /** @typedef {import("./time-axis.js").Period} Period */
@@ -134,8 +136,11 @@ function track(shown_period, marks, spans) {
  */
 const lane_item = (label, graphic) => el("li", {class: "lane"}, el("span", {class: "lane-name"}, label), graphic);
 
-/** @param {Period} shown_period */
-function draw_lanes(shown_period) {
+/**
+ * @param {Period} shown_period
+ * @param {Downtime[]} downtimes No member has a status during these.
+ */
+function draw_lanes(shown_period, downtimes) {
     const all = build_lanes(state.changes, state.members, shown_period);
     const matching = has_filters()
         ? new Set(matching_members(with_absent_members(members_shown(), state.changes)).map((member) => id_of(member)))
@@ -147,7 +152,7 @@ function draw_lanes(shown_period) {
     render(by_id("lanes"), [
         lane_item("Cluster", track(shown_period, all.cluster, [])),
         ...lanes.slice(0, count).map((lane) =>
-            lane_item(member_link(lane.id, lane.name), track(shown_period, lane.marks, spans_of(lane, shown_period)))),
+            lane_item(member_link(lane.id, lane.name), track(shown_period, lane.marks, without_gaps(spans_of(lane, shown_period), downtimes)))),
         ...(rest.length ? [lane_item(plural(rest.length, "other"), track(shown_period, merged_marks(rest), []))] : []),
     ]);
     const down = lanes.filter((lane) => lane.marks.length === 0).length;
@@ -164,11 +169,12 @@ function draw_lanes(shown_period) {
 const merged_marks = (lanes) => lanes.flatMap((lane) => lane.marks).sort((a, b) => a.change.seq - b.change.seq);
 
 /**
- * Draws the tick labels, and behind the lanes the grid, the time without history and the selected time.
+ * Draws the tick labels, and behind the lanes the grid, the times without history and the selected time.
  * @param {Period} shown_period
  * @param {number} first The time of the first loaded change.
+ * @param {Downtime[]} downtimes
  */
-function draw_axis(shown_period, first) {
+function draw_axis(shown_period, first, downtimes) {
     const all = ticks(shown_period, Math.min(max_ticks, Math.floor(width / tick_spacing_px))).map((tick) => ({...tick, x: position(shown_period, tick.time)}));
     const fits = (/** @type {{x: number}} */ {x}) => Math.min(x, 1 - x) * width >= tick_label_margin_px;
     render(by_id("axis"), all.filter(fits).map(({x, label}) => svg("text", {x: percent(x), y: 13}, label)));
@@ -177,6 +183,10 @@ function draw_axis(shown_period, first) {
     const unknown = Math.min(1, position(shown_period, first));
     render(by_id("grid"), [
         ...(unknown > 0 ? [svg("rect", {class: "unknown", width: percent(unknown), height: "100%"})] : []),
+        ...downtimes.filter(({start: from}) => from < shown_period.end).map(({start: from, end: to}) => {
+            const x = Math.max(0, position(shown_period, from));
+            return svg("rect", {class: "unknown downtime", x: percent(x), width: percent(Math.min(1, position(shown_period, to)) - x), height: "100%"});
+        }),
         ...all.map(({x}) => line(x, "grid-line", 1)),
         ...(state.past ? [line(position(shown_period, state.past.time), "cursor", 2)] : []),
     ]);
@@ -190,19 +200,21 @@ export function draw() {
     period = choose_period(view.range, {first, now: end, selected: state.past?.time}, period);
     by_id("timeline-chart").toggleAttribute("data-long-names", state.members.some((member) => member.name.length > max_short_name));
     width = Math.max(1, by_id("axis").getBoundingClientRect().width);
-    draw_axis(period, first);
-    draw_lanes(period);
+    const downtimes = downtimes_after(period.start, draw);
+    draw_axis(period, first, downtimes);
+    draw_lanes(period, downtimes);
     slider.draw(period);
 }
 
-/** @type {Record<string, Mark["kind"] | "drained">} */
-const legend = {"joined or up": "joined", changed: "changed", "suspect or down": "problem", failed: "failed", left: "left", drained: "drained"};
+/** @type {Record<string, Mark["kind"] | "drained" | "unknown">} */
+const legend = {"joined or up": "joined", changed: "changed", "suspect or down": "problem", failed: "failed", left: "left", drained: "drained", "no record": "unknown"};
 
 /**
- * @param {[string, Mark["kind"] | "drained"]} entry
+ * @param {[string, Mark["kind"] | "drained" | "unknown"]} entry
  * @returns {HTMLElement}
  */
 function legend_item([text, kind]) {
-    const sample = kind === "drained" ? svg("rect", {class: "span", "data-status": kind, x: -6, y: -3, width: 12, height: 6}) : shape(kind);
+    const sample = kind === "drained" ? svg("rect", {class: "span", "data-status": kind, x: -6, y: -3, width: 12, height: 6})
+        : kind === "unknown" ? svg("rect", {class: kind, x: -6, y: -6, width: 12, height: 12}) : shape(kind);
     return el("li", {}, svg("svg", {viewBox: "-7 -7 14 14", width: 14, height: 14}, sample), text);
 }

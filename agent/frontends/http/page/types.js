@@ -29,6 +29,7 @@
  * @property {number} [port]
  * @property {string} [from] The member's status before a member event.
  * @property {string} [to] Its status afterwards.
+ * @property {{kind: string}} [cause]
  * @property {?string} [reason]
  * @property {boolean} [drained]
  * @property {Tags} [tags]
