@@ -1,4 +1,4 @@
-// What a node serves after its start (docs/internals/addresses.md, "When an agent is ready").
+// What a node serves after its start (docs/internals/start.md).
 #include "agent/core/ring/rings.h"
 #include "agent/features/kv/driver/kv_driver.h"
 #include "swim/base/startup.h"
