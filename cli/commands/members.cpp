@@ -443,8 +443,8 @@ void add_member_commands(CommandTable& table) {
          "`cluster.rejoin_after_leave`.\n\n"
          "--replay affects only the first join after the agent starts, so it does nothing once the "
          "agent has joined through its seeds. An agent that rejoins by itself, from its data "
-         "directory, receives the recent events that it missed. Any other agent needs --replay, "
-         "and can miss them even then.\n\n"
+         "directory, or that its former cluster finds, receives the recent events that it "
+         "missed. Any other agent needs --replay.\n\n"
          R"(JSON: {"joined":2, "failed":[{"seed":"10.0.0.3", "error":"..."}]})"});
     table.add<LeaveCluster>(
         {"leave", Topic::Members, "Leave the cluster gracefully and stop the agent", "leave",
