@@ -337,7 +337,7 @@ void ServiceMonitor::review_damping() {
     reviewed_index_ = node.index();
     reviewed_at_ = loop_.now();
     // Before the join, every service seems to have no other instance.
-    if (node.has_joined()) {
+    if (node.serves_view()) {
         instances_.release_last(reviewed_at_,
                                 [this](BytesView service) { return can_spare(service); });
     }

@@ -256,8 +256,8 @@ TEST_CASE("Instances: a restarted reader serves tags while a member's TCP port i
     c.announce();
     c.sim.restart(0);
     const Node& node = c.sim.node(0);
-    REQUIRE(
-        c.sim.run_until([&] { return node.has_joined() && c.sim.sees(0, 1, Status::Alive); }, 10s));
+    REQUIRE(c.sim.run_until([&] { return node.serves_view() && c.sim.sees(0, 1, Status::Alive); },
+                            10s));
     CHECK(c.healthy().size() == c.tagged().size());
     c.sim.run_for(ServiceDirectory::loading_time / 2);
     CHECK(membership_state(node).is_loading);

@@ -282,8 +282,8 @@ TEST_CASE("Rejoin: silent members do not delay a live one") {
     for (HostId host = 2; host < 20; ++host)
         sim.crash(host);
     sim.restart(0);
-    CHECK_FALSE(sim.node(0).has_joined());
-    CHECK(sim.run_until([&] { return sim.node(0).has_joined(); }, 900ms));
+    CHECK_FALSE(sim.node(0).serves_view());
+    CHECK(sim.run_until([&] { return sim.node(0).serves_view(); }, 900ms));
 }
 
 TEST_CASE("JoinCoordinator: a new node serves its view unless it waits for another seed") {
@@ -293,12 +293,12 @@ TEST_CASE("JoinCoordinator: a new node serves its view unless it waits for anoth
     sim.set_seeds(host, {is_own_seed ? host : sim.add()});
     sim.boot(host);
     sim.run_for(1s);
-    CHECK(sim.node(host).has_joined() == is_own_seed);
+    CHECK(sim.node(host).serves_view() == is_own_seed);
     sim.run_for(1min);
-    CHECK(sim.node(host).has_joined() == is_own_seed);
+    CHECK(sim.node(host).serves_view() == is_own_seed);
     sim.set_tags(host, {{"svc.web", "80/up"}});
     sim.run_for(1s);
-    CHECK(sim.node(host).has_joined());
+    CHECK(sim.node(host).serves_view());
 }
 
 TEST_CASE("JoinCoordinator: the last survivor serves its view after a bounded wait") {
@@ -315,9 +315,9 @@ TEST_CASE("JoinCoordinator: the last survivor serves its view after a bounded wa
     sim.crash(1);
     sim.restart(0);
     sim.run_for(9s);
-    CHECK_FALSE(sim.node(0).has_joined());
+    CHECK_FALSE(sim.node(0).serves_view());
     sim.run_for(2s);
-    CHECK(sim.node(0).has_joined());
+    CHECK(sim.node(0).serves_view());
 }
 
 TEST_CASE("Joins: clusters with different labels stay separate") {

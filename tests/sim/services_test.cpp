@@ -152,7 +152,7 @@ TEST_CASE("Services: a restarted agent has not joined until it has the member li
     const bool leaves = GENERATE(false, true);
     Sim sim{1, offering_web()};
     sim.start(3);
-    CHECK(sim.node(0).has_joined());
+    CHECK(sim.node(0).serves_view());
     if (leaves) {
         sim.leave(0);
         sim.run_for(15s);
@@ -160,10 +160,10 @@ TEST_CASE("Services: a restarted agent has not joined until it has the member li
     sim.cut_off(0);
     sim.restart(0);
     sim.run_for(3s);
-    CHECK_FALSE(sim.node(0).has_joined());
+    CHECK_FALSE(sim.node(0).serves_view());
     sim.heal();
     sim.join(1, {0});
-    REQUIRE(sim.run_until([&] { return sim.node(0).has_joined(); }, 1min));
+    REQUIRE(sim.run_until([&] { return sim.node(0).serves_view(); }, 1min));
     CHECK(sim.sees(0, 2, Status::Alive));
 }
 

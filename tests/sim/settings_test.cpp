@@ -154,7 +154,7 @@ TEST_CASE("Settings: a new host never reports a key as absent, even through anot
     sim.set_seeds(first, {0});
     sim.set_seeds(second, {first});
     sim.boot(first);
-    REQUIRE(sim.run_until([&] { return sim.node(first).has_joined(); }, 1s));
+    REQUIRE(sim.run_until([&] { return sim.node(first).serves_view(); }, 1s));
     for (const HostId from : {first, second})
         for (const HostId to : {0U, 1U})
             sim.block(from, to, Traffic::Streams);
@@ -182,7 +182,7 @@ TEST_CASE("Settings: new hosts that reach only each other report no key as absen
         sim.boot(host);
         sim.run_for(GENERATE(1ms, 30000ms));
     }
-    REQUIRE(sim.run_until([&] { return sim.node(first).has_joined(); }, 1s));
+    REQUIRE(sim.run_until([&] { return sim.node(first).serves_view(); }, 1s));
     const auto is_absent = [&] {
         return shared.settings.get(first, "key") == "-" ||
                shared.settings.get(second, "key") == "-";

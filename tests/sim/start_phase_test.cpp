@@ -13,7 +13,7 @@ std::string served_by_first(Sim& sim) {
     const Node& node = sim.node(0);
     std::string served;
     served += has_view(node.start_phase()) ? " ready" : "";
-    served += node.has_joined() ? " view" : "";
+    served += node.serves_view() ? " view" : "";
     served += node.feature<KvDriver>().accepts_writes() ? " writes" : "";
     served += node.feature<KvDriver>().is_ready() ? " reads" : "";
     return served.empty() ? "" : served.substr(1);

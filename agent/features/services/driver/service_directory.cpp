@@ -87,7 +87,7 @@ services::MembershipState membership_state(const Node& node) {
     return {.index = node.index(),
             .connectivity = node.connectivity(),
             .settled_before = node.failures_settled_before(),
-            .has_joined = node.has_joined(),
+            .has_joined = node.serves_view(),
             .is_loading = node.feature<ServiceDirectory>().is_loading(),
             .unconfirmed = node.unconfirmed_members()};
 }
