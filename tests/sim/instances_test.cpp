@@ -66,7 +66,7 @@ struct InstanceCluster {
                 found.emplace(each.endpoint.port(), each);
         return found;
     }
-    // Returns what an older agent would see.
+    // Returns the instances that the tags alone describe.
     std::vector<cluster::ServiceTag> tagged() const {
         return cluster::service_tags(
             cluster::decode_tags(sim.node(reader).member(sim.name(owner))->tags));

@@ -506,7 +506,7 @@ TEST_CASE("Leader: without voters, priorities apply only while every live member
     CAPTURE(lacks_room);
     if (lacks_room)
         sim.config(3).tags = {{"full", Bytes(490, 'x')}};
-    else  // like an older agent
+    else  // its configuration sets no priority
         sim.config(3).election->config.has_priority = false;
     const auto check_leader = [&](HostId leader) {
         sim.run_for(1min);

@@ -158,7 +158,7 @@ TEST_CASE("Member data: the muster tag of a drained member does not change") {
     CHECK(tags_at(sim, 0, 1)["muster"] == "1d");
 }
 
-TEST_CASE("Member data: the tag is not saved, so a downgraded agent announces no document") {
+TEST_CASE("Member data: the tag is not saved, so an agent without its file announces no document") {
     Sim sim{1, with_disks()};
     sim.start(2);
     publish(sim, 1, "a");

@@ -193,21 +193,22 @@ TEST_CASE("Handover: a successor that adopts, grants and restarts does not adopt
     c.await_succession(a, c.clients.acquire(4, {.name = "x"}), 11s);
 }
 
-// A released version passes the record on, and neither reads nor sends lock messages.
-TEST_CASE("Handover: a leader without locks in between costs a grace period but no holder") {
+// The leader in between passes the record on, but all of its lock messages are lost.
+TEST_CASE(
+    "Handover: a leader in between that hears no lock message costs a grace period but no holder") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const locks::Holder::Options options{.name = "x", .limit = 2};
     const LockClient& reachable = c.hold(5, options);
     const LockClient& a = c.hold(3, options);
     c.isolate(3);
     c.await_mirrors();  // a transfer during the write of the mark may elect another voter
-    const HostId released = c.after(c.leader());
+    const HostId deaf = c.after(c.leader());
     c.agents.filter([&](const SentDatagram& sent) {
-        return (sent.from == released || sent.to == released) && lock_message_in(sent.packet);
+        return (sent.from == deaf || sent.to == deaf) && lock_message_in(sent.packet);
     });
-    c.transfer_to(released);
+    c.transfer_to(deaf);
     c.sim.run_for(2s);
-    c.transfer_to(c.after(released));
+    c.transfer_to(c.after(deaf));
 
     c.await_succession(a, c.clients.acquire(4, options), 11s);
     CHECK(c.stats(c.leader()).tables_adopted == 0);
