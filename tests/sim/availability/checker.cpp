@@ -81,11 +81,16 @@ bool AvailabilityChecker::is_reachable(HostId observer, HostId subject) const {
            network.stream_open(subject, observer);
 }
 
+void AvailabilityChecker::end_offences() {
+    for (auto& [host, ends] : offences_)
+        ends.back() = std::min(ends.back(), world_.now());
+}
+
 bool AvailabilityChecker::is_repeat_offender(HostId host) const {
     const auto times = offences_.find(host);
     return times != offences_.end() &&
            std::count_if(times->second.begin(), times->second.end(),
-                         [this](TimePoint time) { return world_.now() - time < 10min; }) >= 2;
+                         [this](TimePoint time) { return time > world_.now() - 10min; }) >= 2;
 }
 
 // Returns how `observer` wrongly excludes `subject`, or null if it does not.

@@ -30,7 +30,9 @@ public:
     AvailabilityChecker& operator=(const AvailabilityChecker&) = delete;
 
     // Records an unplanned fault of this host alone. After two in ten minutes it may be held out.
-    void note_offence(HostId host) { offences_[host].push_back(world_.now()); }
+    void note_offence(HostId host) { offences_[host].push_back(never); }
+    // A fault counts from its end, because the host's probation begins when it returns.
+    void end_offences();
 
     // Returns the first violation, or an empty string.
     const std::string& violation() const { return violation_; }
@@ -56,7 +58,7 @@ private:
     std::map<std::pair<HostId, HostId>, Path> paths_;
     // Since when each observer has listed an unreachable member as alive.
     std::map<std::pair<HostId, HostId>, TimePoint> stale_since_;
-    std::map<HostId, std::vector<TimePoint>> offences_;
+    std::map<HostId, std::vector<TimePoint>> offences_;  // when each ended, or `never`
     Duration longest_exclusion_{};
     std::string violation_;
 };

@@ -29,6 +29,7 @@ public:
                                     &OrdinaryEvents::deploy,      &OrdinaryEvents::cut_power,
                                     &OrdinaryEvents::block_gossip};
         (this->*events[random_.below(events.size())])();
+        checker_.end_offences();
         wait(6s, 60s);
     }
 
