@@ -49,11 +49,11 @@ def restore(backup, directory):
 
 
 def check_refused(run, path, command):
-    """The command must name the link and the remedy, and change nothing."""
+    """The command must name the link and its target, advise no command, and change nothing."""
     before = files_in(run.directory)
     done = command()
     check(done.returncode == 1 and f"{path} is another user's symbolic link" in done.stderr, f"{path.name}: {done}")
-    check("remove it" in done.stderr, done.stderr)
+    check(os.readlink(path) in done.stderr and "remove it" in done.stderr and "chown" not in done.stderr, done.stderr)
     check(files_in(run.directory) == before, f"the command has changed a file after it saw {path.name}")
 
 
@@ -184,6 +184,18 @@ def an_error_advises_no_command_that_would_follow_the_link_of_a_hook(run):
         link(path, target, owner=0)
         error = run_in(None, *agent.command([])).stderr
         check(command in error, error)
+
+
+@case(needs=("root", "muster"))
+def doctor_advises_no_mode_for_the_link_of_a_hook(run):
+    agent, _ = stopped_host(run)
+    agent.start()
+    path, target = data_of(agent) / "keyring", private_file(run)
+    target.chmod(0o644)
+    for owner in NOBODY, 0:
+        link(path, target, owner)
+        report = succeeds(agent, "doctor", code=4).stdout
+        check_equal((f"symbolic link to {target}" in report, "mode to 600" in report), (owner != 0, owner == 0), report)
 
 
 # ---- FIFOs in the data directory ----
