@@ -1,5 +1,6 @@
 #include "agent/controllers/backup_controller.h"
 
+#include <algorithm>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -19,6 +20,7 @@ namespace muster {
 // The worker thread owns these while it runs.
 struct BackupController::Job {
     backup::Archive archive;
+    bool has_identity = false;
     Bytes encoded;
     api::BackupReply reply;  // without its page
 
@@ -28,8 +30,13 @@ struct BackupController::Job {
         if (!unknown)
             return unknown.error();
         if (const auto list = files.files.find(store::files::hosts); list != files.files.end()) {
-            if (auto checked = store::check_host_list(directory, list->second); !checked)
-                return Error{checked.error().text + ": keep the previous backup"};
+            if (auto checked = store::check_host_list(directory, list->second); !checked) {
+                if (has_identity)
+                    return Error{checked.error().text + ": keep the previous backup"};
+                unknown->insert(std::lower_bound(unknown->begin(), unknown->end(), list->first),
+                                list->first);
+                files.files.erase(list);
+            }
         }
         encoded = backup::encode(files);
         reply.unknown = *std::move(unknown);
@@ -96,6 +103,7 @@ void BackupController::encode() {
         archive.files[store::files::settings] = std::move(content);
     if (Bytes content = member_data_.copy(); !content.empty())
         archive.files[store::files::member_data] = std::move(content);
+    job_->has_identity = driver_.node().feature<HostDriver>().has_identity();
     if (const auto& list = driver_.node().feature<HostDriver>().list())
         archive.files[store::files::hosts] = list->sealed;
     if (election != nullptr && election->stored_state().id != election::no_voter)

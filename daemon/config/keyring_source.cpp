@@ -96,7 +96,7 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
     if (credential.empty()) {
         if (!had_keys || settings.allow_unencrypted || settings.agent.node.identity)
             return {};
-        if (environment.has_file(data_dir + store::host_list_name)) {  // see needs_identity()
+        if (has_host_list(data_dir, environment)) {  // see needs_identity()
             if (settings.identity_is_unreadable)
                 return {};
             return store::missing_identity_error(data_dir, settings.agent.node.swim.name);
@@ -130,9 +130,19 @@ std::string credential_path(const Environment& environment, const char* name) {
     return "";
 }
 
+bool has_host_list(const std::string& data_dir, const Environment& environment) {
+    const std::string path = data_dir + store::host_list_name;
+    if (data_dir.empty() || !environment.has_file(path))
+        return false;
+    // A file that cannot be read, or not safely, may be a list.
+    if (environment.check_files && !environment.check_files(data_dir))
+        return true;
+    const Result<std::string> content = environment.read_file(path);
+    return !content || store::check_host_list(data_dir, *content);
+}
+
 bool needs_identity(const std::string& data_dir, const Environment& environment) {
-    return !data_dir.empty() && environment.has_file(data_dir + store::host_list_name) &&
-           !environment.has_file(data_dir + file_name);
+    return has_host_list(data_dir, environment) && !environment.has_file(data_dir + file_name);
 }
 
 Result<void> find_keys(Settings& settings, const Environment& environment) {

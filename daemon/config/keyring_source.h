@@ -30,6 +30,9 @@ inline constexpr char credential_copies_variable[] = "MUSTER_CREDENTIAL_COPIES";
 // there is neither.
 std::string credential_path(const Environment& environment, const char* name);
 
+// Returns true if this data directory has a host list. A hook's file of that name does not count.
+bool has_host_list(const std::string& data_dir, const Environment& environment);
+
 // Returns true if only an identity can provide the keys for this data directory. After `muster
 // init`, a host has no keyring until its host list changes.
 bool needs_identity(const std::string& data_dir, const Environment& environment);

@@ -3,6 +3,7 @@ import os
 import socket
 from pathlib import Path
 
+from cases_backup import restore
 from cases_silent_faults import first_status
 from harness.agents import BINARIES, run_in
 from harness.cases import case
@@ -10,6 +11,8 @@ from harness.enrolment import data_of, form_enrolled, identity_of, succeeds
 from harness.waiting import check, check_equal
 from harness.world import World
 from lockouts import is_encrypted, new_key, refusal_beyond_loopback, with_variables
+
+PEERS = "n1 10.0.0.1 alive\n"
 
 
 @case(needs="muster")
@@ -63,6 +66,38 @@ def validate_warns_about_a_lost_identity(run):
     agent.extra.remove(f"--identity={identity_of(agent)}")
     done = run_in(None, *agent.command([]), "--validate")
     check(done.returncode == 0 and "warning: this host was enrolled, but its identity is missing" in done.stderr, done)
+
+
+@case(needs="muster")
+def the_hosts_file_of_a_hook_is_no_sign_of_an_enrolment(run):
+    agent = run.cluster().add("muster", data=True)
+    data_of(agent).mkdir()
+    succeeds(agent, "keygen", f"--keyring={data_of(agent)}/keyring")
+    agent.start()
+    path, backup = data_of(agent) / "hosts", f"{run.directory}/backup"
+    path.write_text(PEERS)
+    check("identity" not in agent.cli("doctor").stdout, "a finding about an identity")
+    check("left out 'hosts'" in succeeds(agent, "backup", backup).stderr, "the warning of the backup")
+    agent.terminate()
+    check("identity" not in run_in(None, *agent.command([]), "--validate").stderr, "a warning about an identity")
+    check(is_encrypted(agent.start()) and path.read_text() == PEERS, "the key and the hook's file after a restart")
+    agent.terminate()
+    check_equal(restore(agent, backup).returncode, 0, "the restore")
+    check(is_encrypted(agent.start()), "the key after the restore")
+
+
+@case(needs="muster")
+def an_overwritten_host_list_does_not_hide_a_lost_identity(run):
+    agent = run.cluster().add("muster", data=True, rpc=False)
+    form_enrolled([agent]).invite(agent, "absent")  # A change of the list also writes the keyring.
+    agent.terminate()
+    agent.extra.remove(f"--identity={identity_of(agent)}")
+    keyring = data_of(agent) / "keyring"
+    for content in PEERS, "":  # first with the keyring, then without
+        (data_of(agent) / "hosts").write_text(content)
+        done = run_in(None, *agent.command([]), "--allow-unencrypted")
+        check(done.returncode == 1 and "identity is missing" in done.stderr, done)
+        keyring.unlink(missing_ok=True)
 
 
 @case(needs="muster")

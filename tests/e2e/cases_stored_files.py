@@ -226,10 +226,12 @@ def an_overwritten_host_list_is_reported_and_never_saved(run: Run) -> None:
     check(str(path) not in findings(agent), findings(agent))
     for content in "", "n1 10.0.0.1 alive\n":
         path.write_text(content)
-        check(str(path) in findings(agent) and "subdirectory" in findings(agent), findings(agent))
+        check(all(text in findings(agent) for text in (str(path), "subdirectory", "muster backup")), findings(agent))
     backup = back_up(agent)
     agent.terminate()
     agent.start().wait_for_log(str(path), "subdirectory")
+    report = findings(agent)
+    check("muster backup" not in report and "lost the list, restore a backup" in report, report)
     check(str(path) in succeeds(agent, "backup", backup, code=1).stderr, "the refusal of a backup without the list")
     agent.terminate()
     check_equal(restore(agent, backup).returncode, 0, "the restore")

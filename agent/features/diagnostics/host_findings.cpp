@@ -31,9 +31,10 @@ void check_own_listing(const HostFacts& facts, Report& out) {
                  "evict it here; otherwise stop this agent"});
     } else if (facts.hosts.key.empty()) {
         out.add({"this agent has an identity, but no host list",
-                 "no member or seed has sent one, and none is stored",
+                 "no member or seed has sent one, and no usable one is stored",
                  "check that an enrolled member is running, and that this host reaches its gossip "
-                 "port over TCP; if every host has lost the list, run muster init --force"});
+                 "port over TCP; if every host has lost the list, restore a backup and repeat the "
+                 "evictions since; without a backup, run muster init --force"});
     }
 }
 

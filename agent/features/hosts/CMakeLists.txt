@@ -9,4 +9,5 @@ add_library(muster_hosts STATIC
     reports.cpp
     request_queue.cpp)
 target_link_libraries(muster_hosts PUBLIC muster_swim)
-target_sources(muster_node PRIVATE driver/delayed_joins.cpp driver/former_events.cpp driver/host_driver.cpp)
+target_sources(muster_node PRIVATE driver/delayed_joins.cpp driver/former_events.cpp driver/host_driver.cpp
+    driver/saved_identity.cpp)

@@ -97,7 +97,10 @@ TEST_CASE("open gossip: an agent on loopback needs no key, and stays there") {
 
 TEST_CASE("open gossip: the refusal names an identity that is unused or lost") {
     KeyedHost host;
-    host.files["/var/lib/muster/hosts"] = "";
+    host.files["/var/lib/muster/hosts"] = "n1 10.0.0.1 alive\n";  // a hook's file
+    CHECK_THAT(host.refusal(), Catch::Contains("allow_unencrypted"));
+    CHECK(host.warning({"--keyring=/ring"}).empty());
+    host.files["/var/lib/muster/hosts"] = std::string{1, 0, 0};  // a list without envelopes
     CHECK_THAT(host.refusal(), Catch::Contains("its identity is missing"));
     CHECK_THAT(host.warning(), Catch::Contains("its identity is missing"));
     host.files["/etc/credstore/musterd.identity"] = host.files["/identity"];

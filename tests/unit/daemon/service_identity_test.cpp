@@ -39,7 +39,7 @@ struct FirstHost {
         {os::service_identity_file,
          hosts::write_identity({"n1", *swim::Key::from_bytes(std::string(32, 'k'))})},
         {"/var/lib/muster/encrypted", ""},
-        {"/var/lib/muster/hosts", ""}};
+        {"/var/lib/muster/hosts", std::string{1, 0, 0}}};  // a list without envelopes
     bool is_root = true;
 };
 
