@@ -138,6 +138,26 @@ TEST_CASE("Coordinator: each of a leader's two crashes is reported once") {
     }
 }
 
+TEST_CASE("Coordinator: a call during a split excuses a later failure only without a return") {
+    Spec spec = on_leader(GENERATE("member-failed", "member-failed,member-join"));
+    spec.batch = 2s;
+    Settled line(spec);
+    line.kill('a');
+    line.kill('c');
+    line.leader = "b";
+    line.see("b", x_fails());
+    CHECK(line.run_for(20s) == Calls{"b: member-failed x"});
+    line.boot('a');
+    line.boot('c');
+    line.leader = "a";
+    const bool has_returned = GENERATE(false, true);
+    if (has_returned)
+        line.see("b", x_joins());
+    CHECK(line.run_for(1s).empty());
+    line.see(has_returned ? "abc" : "ac", x_fails());
+    CHECK(line.run_for(1min) == (has_returned ? Calls{"a: member-failed x"} : Calls()));
+}
+
 TEST_CASE("Coordinator: a return from before another host's call does not repeat that call") {
     Settled line;
     line.see("abc", x_fails());
