@@ -41,7 +41,9 @@ void check_leader(const ElectionFacts& facts, Report& out) {
         out.add({"there is no leader: the voter set is not bootstrapped",
                  found.reason + " (since " + found.since + ")",
                  facts.voter_count.configured == 1 && facts.is_alone
-                     ? "start a seed, or remove `join` on this host and restart musterd"
+                     ? "start a seed, or remove `join` on this host and restart musterd; in a "
+                       "cluster with invitations, run muster evict NAME for each host that is gone "
+                       "permanently"
                      : "start every voter with `voter = true` and the same `expect` (--voter, "
                        "--expect); they bootstrap once all of them have joined"});
         return;
