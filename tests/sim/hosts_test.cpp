@@ -102,6 +102,48 @@ private:
     std::uint64_t lists_ = 0;
 };
 
+TEST_CASE("Hosts: a host that is alone becomes ready only if it has ever reached its cluster") {
+    Sim sim{GENERATE(from_range(seeds(2))), enrolled_options()};
+    const bool has_reached = GENERATE(false, true);
+    CAPTURE(has_reached);
+    Operator admin(sim, 1);
+    admin.invite(0, admin.add_host());
+    if (has_reached)
+        sim.run_for(30s);
+    sim.kill(0);
+    sim.run_for(1min);
+    REQUIRE(admin.driver(1).list().has_value() == has_reached);
+    if (has_reached)
+        sim.force_leave(1, sim.name(0), /*prune=*/true);
+    const auto is_ready = [&] { return has_view(sim.node(1).start_phase()); };
+    for (const bool reboots : {false, false, true}) {
+        sim.run_for(1min);
+        reboots ? sim.crash(1) : sim.stop_for_restart(1);
+        sim.boot(1);
+        REQUIRE(sim.node(1).member_count() == 1);
+        CHECK_FALSE(sim.run_until(is_ready, 9s));
+        CHECK(sim.run_until(is_ready, has_reached ? 2s : 60s) == has_reached);
+    }
+}
+
+TEST_CASE("Hosts: a sole survivor that has pruned the first host bootstraps once it evicts it") {
+    Sim sim{GENERATE(from_range(seeds(2))), enrolled_options()};
+    Operator admin(sim, 2);
+    sim.kill(0);
+    sim.run_for(1min);
+    sim.force_leave(1, sim.name(0), /*prune=*/true);
+    sim.run_for(1min);
+    sim.config(1).election->config.candidate = true;
+    sim.config(1).election->config.expect = 1;
+    sim.set_seeds(1, {});  // only its identity has a seed
+    sim.restart(1);
+    const auto leader = [&] { return sim.node(1).leader(sim.now()); };
+    CHECK_FALSE(sim.run_until([&] { return leader().self; }, 1min));
+    CHECK(leader().reason.find("evict the hosts that are gone") != std::string::npos);
+    admin.change_key(1, 0);
+    CHECK(sim.run_until([&] { return leader().self; }, 1min));
+}
+
 // Counts the datagrams between `hosts` that their receiver has no key for.
 void count_unreadable(Sim& sim, const Hosts& hosts, std::size_t& count) {
     sim.tap([&sim, hosts, &count](const SentDatagram& sent) {

@@ -182,6 +182,56 @@ TEST_CASE("StartPhase: a restart during the wait does not shorten it") {
     CHECK(seconds_until_ready(sim) == 10);
 }
 
+TEST_CASE("StartPhase: a first host without seeds waits once after each boot without its peer") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
+    const std::string how = GENERATE("restart", "kill");
+    const std::string peer = GENERATE("left", "failed", "alive");
+    CAPTURE(how, peer);
+    sim.boot(sim.add());
+    sim.set_seeds(sim.add(), {0});
+    sim.boot(1);
+    sim.run_for(30s);
+    REQUIRE(sim.sees(0, 1, Status::Alive));
+    if (peer != "alive")
+        peer == "left" ? shut_down(sim, 1) : sim.kill(1);
+    sim.run_for(1min);
+    shut_down(sim, 0);
+    if (peer == "alive")
+        sim.kill(1);
+    sim.boot(0);
+    for (const char* boot : {"shutdown", "reset", "shutdown"}) {
+        CAPTURE(boot);
+        sim.run_for(6s);
+        start_again(sim, how);
+        CHECK(seconds_until_ready(sim) == 10);
+        for (int i = 0; i < 2; ++i) {
+            sim.run_for(5s);
+            start_again(sim, how);
+            CHECK(seconds_until_ready(sim) == 0);
+            CHECK(sim.node(0).rejoin_skipped());
+            CHECK(sim.node(0).leader(sim.now()).self);
+        }
+        sim.run_for(5s);
+        start_again(sim, boot);
+    }
+    CHECK(seconds_until_ready(sim) == 10);
+}
+
+TEST_CASE("StartPhase: a host that has left and has new seeds becomes ready at each restart") {
+    Sim sim{1, with_disks()};
+    form_pair(sim, {0});
+    shut_down(sim, 0);
+    sim.kill(1);
+    sim.set_seeds(0, {sim.add()});
+    sim.boot(0);
+    for (int i = 0; i < 2; ++i) {
+        REQUIRE(sim.node(0).rejoin_skipped());
+        CHECK(seconds_until_ready(sim) == 10);
+        sim.run_for(5s);
+        start_again(sim, "restart");
+    }
+}
+
 TEST_CASE("StartPhase: a single host is ready at once, however it stopped") {
     Sim sim{1, with_disks()};
     sim.set_seeds(sim.add(), GENERATE(Hosts{}, Hosts{0}));
