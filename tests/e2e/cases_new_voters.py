@@ -42,6 +42,27 @@ def a_new_voter_names_the_stopped_voter_and_waits_until_it_is_evicted(run):
 
 
 @case(needs="muster", budget=180)
+def a_new_voter_still_waits_after_a_restart_while_the_member_that_listed_the_voter_is_down(run):
+    cluster = run.cluster()
+    member = cluster.add("muster").start()
+    old = add_voter(cluster, 1).start(member)
+    wait_for_voters(member, 1)
+    old.terminate()
+    succeeds(member, "wait", f"--member={old.name}=left", "--timeout=30s")
+    newcomer = cluster.add("muster").start(member)
+    new = add_voter(cluster, 1).start(member)
+    wait_until(lambda: f"lists: {old.name}" in succeeds(new, "leader", code=4).stdout, 30, "the wait")
+    member.terminate()
+    succeeds(new, "wait", f"--member={member.name}=left", "--timeout=30s")
+    new.terminate(signal.SIGUSR1)
+    new.start(newcomer)
+    remedy = f"`muster force-leave {member.name} --prune`"
+    wait_until(lambda: remedy in succeeds(new, "leader", code=4).stdout, 30, "the wait after the restart")
+    succeeds(new, "force-leave", member.name, "--prune")
+    wait_for_voters(new, 1)
+
+
+@case(needs="muster", budget=180)
 def wait_on_another_host_ends_only_when_an_emptied_voter_votes_again(run):
     cluster = run.cluster()
     observer = cluster.add("muster").start()

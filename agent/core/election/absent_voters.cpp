@@ -4,6 +4,7 @@
 
 #include "agent/core/election/short_name.h"
 #include "swim/base/shell_words.h"
+#include "swim/wire/msgpack.h"
 
 namespace muster::election {
 
@@ -75,6 +76,24 @@ std::string AbsentVoters::describe(const GossipHints& hints) const {
     return text + " (start them or " + lister.name +
            "; if all are lost permanently, run `muster force-leave " +
            shell_argument(lister.name, "--prune") + "`)";
+}
+
+Bytes AbsentVoters::save() const {
+    Bytes saved;
+    for (const auto& [name, lister] : listed_by_) {
+        swim::write_string(name, saved);
+        swim::write_string(lister, saved);
+    }
+    return saved;
+}
+
+void AbsentVoters::restore(BytesView saved) {
+    swim::Scratch scratch;
+    swim::MsgpackReader reader(saved, scratch);
+    BytesView name;
+    BytesView lister;
+    while (reader.read_string(name) && reader.read_string(lister))
+        listed_by_[Bytes(name)] = lister;
 }
 
 }  // namespace muster::election

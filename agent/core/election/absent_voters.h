@@ -33,6 +33,11 @@ public:
     // Returns those names, and how to go on without them. REQUIRES: names() is not empty.
     std::string describe(const GossipHints& hints) const;
 
+    // Returns the names of each voter and of its lister, as msgpack strings.
+    Bytes save() const;
+    // Ignores whatever follows a damaged entry.
+    void restore(BytesView saved);
+
 private:
     std::map<Bytes, Bytes> listed_by_;  // for each voter, the last member that listed it
 };

@@ -133,6 +133,8 @@ public:
 
     // Sets the last_term() of the previous run.
     void restore_last_term(TimePoint now, const LastTerm& last);
+    // Sets the save_absent_voters() of the previous run. Call before start().
+    void restore_absent_voters(BytesView saved) { bootstrap_.absent_voters().restore(saved); }
 
     // ---- Accessors ----
 
@@ -156,6 +158,11 @@ public:
     // Returns the last leader's cluster and term. The owner saves it, so that a bootstrap can learn
     // of voters that have all lost their disks.
     const LastTerm& last_term() const { return last_term_; }
+    // Returns the earlier voters that a bootstrap must wait for. The owner saves them, because the
+    // member that listed them may be down after a restart (F31).
+    Bytes save_absent_voters() const {
+        return state().record ? Bytes() : bootstrap_.absent_voters().save();
+    }
     // Returns the wall clocks of this node and of the voters that have responded within one lease.
     // REQUIRES: lease() is set.
     std::vector<std::uint64_t> wall_clocks(TimePoint now) const;

@@ -23,6 +23,7 @@ public:
         std::uint64_t missed_events = 0;
         cluster::LamportTime min_event_time = 0;
         election::LastTerm last_term = {};
+        Bytes absent_voters = {};
         bool operator==(const Counters&) const = default;
     };
 

@@ -68,6 +68,57 @@ TEST_CASE("New voters: members that have restarted since still list the old ones
     CHECK_FALSE(any_has_record(c, added));
 }
 
+TEST_CASE("New voters: the wait survives a restart while the lister is down, and ends (F31)") {
+    enum class End { ListerPruned, ListerDropped, VoterPruned };
+    const End end = GENERATE(End::ListerPruned, End::ListerDropped, End::VoterPruned);
+    const bool crashes = GENERATE(false, true);
+    CAPTURE(end, crashes);
+    Sim sim(GENERATE(from_range(seeds(1))), with_disks());
+    const HostId old = start_host(sim, {}, /*is_voter=*/true);
+    const HostId lister = start_host(sim, {old});
+    sim.run_for(1min);
+    sim.kill(old);
+    sim.run_for(1min);
+    start_host(sim, {lister});
+    const HostId voter = start_host(sim, {lister}, /*is_voter=*/true);
+    sim.run_for(1min);
+    sim.kill(lister);
+    for (int restart = 0; restart < 2; ++restart) {
+        sim.run_for(1min);
+        crashes ? sim.kill(voter) : sim.stop_for_restart(voter);
+        sim.boot(voter);
+    }
+    sim.run_for(2min);
+    REQUIRE(sim.leader(voter).missing == std::vector<Bytes>{sim.name(old)});
+
+    if (end == End::ListerPruned) {
+        sim.force_leave(voter, sim.name(lister), /*prune=*/true);
+    } else if (end == End::ListerDropped) {
+        sim.run_for(25h);
+    } else {
+        sim.boot(lister);
+        sim.run_for(2min);
+        REQUIRE_FALSE(sim.leader(voter).self);
+        sim.force_leave(lister, sim.name(old), /*prune=*/true);
+    }
+    REQUIRE(sim.run_until([&] { return sim.leader(voter).self; }, repair));
+    sim.stop_for_restart(voter);
+    CHECK(sim.stored_snapshot(voter).absent_voters.empty());
+}
+
+TEST_CASE("New voters: a first bootstrap does not wait for a failed member after a restart") {
+    Sim sim(GENERATE(from_range(seeds(1))), with_disks());
+    const HostId first = start_host(sim, {});
+    const HostId failed = start_host(sim, {first});
+    sim.run_for(1min);
+    const HostId voter = start_host(sim, {first}, /*is_voter=*/true);
+    sim.run_for(2s);
+    REQUIRE_FALSE(sim.leader(voter).self);
+    sim.kill(failed);
+    sim.restart(voter);
+    CHECK(sim.run_until([&] { return sim.leader(voter).self; }, 30s));
+}
+
 TEST_CASE("New voters: each names the old ones, and they bootstrap once all are pruned (F31)") {
     LockCluster c(GENERATE(from_range(seeds(1))), GENERATE(std::size_t{1}, std::size_t{3}));
     stop_voters(c, 1min);

@@ -70,6 +70,21 @@ TEST_CASE("AbsentVoters: the wait outlasts the failure of the member, but not it
     CHECK(candidate.awaits({}));
 }
 
+TEST_CASE("AbsentVoters: saved voters are restored, up to any damage") {
+    NewCandidate before;
+    CHECK(before.absent.save().empty());
+    before.hears("a", {"v1"});
+    before.hears("b", {"v2"});
+    const Bytes saved = before.absent.save();
+    NewCandidate after;
+    after.absent.restore(BytesView(saved).substr(0, saved.size() - 1));
+    CHECK(after.awaits({"v1"}));
+    after.absent.restore(saved);
+    CHECK(after.awaits({"v1", "v2"}));
+    after.hears("b", {});
+    CHECK(after.awaits({"v1"}));
+}
+
 TEST_CASE("AbsentVoters: a wiped voter waits neither for itself nor for others that are back") {
     NewCandidate candidate;
     candidate.hears("a", {"b", "new", "v1"});
