@@ -16,6 +16,8 @@ namespace muster::election {
 inline constexpr char once_key_in_doubt_error[] =
     "leadership was lost while recording the key, so it may be used up although the command did "
     "not start";
+inline constexpr char once_key_expired_error[] =
+    "field Expiry is in the past: it is a time in seconds since 1970, not a duration";
 
 // Returns the latest time that the clocks of a majority have reached, or 0 if too few are known.
 // `walls` are the known clocks, in Unix seconds, and `voters` is the total number of voters.

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/frontends/api/protocol/leader.h"
+
 namespace muster::http {
 
 namespace {
@@ -99,10 +101,19 @@ const char* permission_text(api::Permission permission) {
     return permission == api::Permission::TakeLocks ? "change, or a lock user" : "change";
 }
 
+// The field tables have no place for these rules. An integer Expiry is easily taken for a duration.
+const char* request_rules(const api::CommandInfo& command) {
+    if (&command != &api::commands::leader_once)
+        return "";
+    return R"(,"required":["Key","Expiry"],"description":)"
+           R"("Expiry is required. It is in seconds since 1970, and must not be in the past.")";
+}
+
 std::string post_operation(const api::CommandSpec& command) {
     const std::string name(command.info->name);
     const std::string request =
-        json_content(record_schema(body_fields(command)) + R"(,"additionalProperties":false)");
+        json_content(record_schema(body_fields(command)) + request_rules(*command.info) +
+                     R"(,"additionalProperties":false)");
     const std::string reply = json_content(R"("$ref":"#/components/schemas/)" + name + "-reply\"");
     return R"("post":{"operationId":")" + name + R"(","description":"Permission: )" +
            permission_text(command.info->permission) + R"(","requestBody":{)" + request +

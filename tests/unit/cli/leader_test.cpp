@@ -1,4 +1,8 @@
 // `muster leader`, `muster voters` and `muster run`, against a fake agent.
+#include <atomic>
+#include <thread>
+
+#include "agent/core/election/once.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -349,6 +353,28 @@ TEST_CASE("run: --once fails without voters") {
         muster_at(agent, {"run", "--as-leader", "--unfenced", "--once", "nightly", "--", "true"});
     CHECK(unfenced.status == ExitStatus::Error);
     CHECK_THAT(unfenced.errors, StartsWith("muster: --once needs voters"));
+}
+
+TEST_CASE("run: asks again for a key only if --lasts has ended before the leader got to it") {
+    const bool is_late = GENERATE(false, true);
+    std::atomic<int> claims = 0;
+    Agent agent;
+    agent.backend.on_leader_request = [&](const election::Request& wanted) {
+        election::Reply answer;
+        answer.term = 7;
+        answer.lease_ms = answer.full_ms = 60000;
+        if (std::holds_alternative<election::UseOnce>(wanted) && ++claims == 1) {
+            std::this_thread::sleep_for(is_late ? 1100ms : 0ms);
+            answer.error = election::once_key_expired_error;
+        }
+        return answer;
+    };
+    agent.start();
+    const Outcome outcome =
+        muster_at(agent, {"run", "--as-leader", "--no-wait", "--once", "k",
+                          is_late ? "--lasts=1ms" : "--lasts=1h", "--", "true"});
+    CHECK((outcome.status == ExitStatus::Error) == !is_late);
+    CHECK(claims == (is_late ? 2 : 1));
 }
 
 TEST_CASE("run: exits 4 for a claimed key, and does not report that its command ran") {

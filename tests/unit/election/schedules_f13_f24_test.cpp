@@ -495,6 +495,23 @@ TEST_CASE("Election: a key is committed before its command starts, and granted o
     CHECK(fixture.host("B").done[0].error == "this key was already used");
 }
 
+TEST_CASE("Election: a key whose expiry has passed is refused, and stays unused (F24)") {
+    constexpr std::uint64_t wall = 100'000;
+    TestCluster fixture = led_by_a();
+    const auto use = [&](std::uint64_t expiry) {
+        fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
+            election.set_wall_clock(wall);
+            CHECK(election.use_once(now, 1, {once_hash("backup"), expiry}, out));
+        });
+        fixture.settle();
+        return fixture.host("A").done.back().error;
+    };
+    CHECK_THAT(use(3600), Catch::Contains("Expiry is in the past"));
+    CHECK_THAT(use(wall - 1), Catch::Contains("Expiry is in the past"));
+    CHECK(use(wall).empty());
+    CHECK(use(wall) == "this key was already used");
+}
+
 TEST_CASE("Election: a holder that waits over a lease for a key has not vanished (F24)") {
     TestCluster fixture = led_by_a();
     const Term term = fixture.term("A");
