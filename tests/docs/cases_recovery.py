@@ -369,7 +369,7 @@ def start_a_new_voter(hosts, status):
     hosts.must("n3", "systemctl stop musterd; rm -r /var/lib/muster/*")
     hosts.write("n3", VOTER_FILE, 'voter = true\nexpect = 1\njoin = ["10.0.0.2"]\n')
     hosts.perform("start n3")
-    hosts.until("n3", "(muster leader || true) | grep 'earlier voters that n2 lists: n1'")
+    hosts.until("n3", "(muster leader || true) | grep 'voters or spares that n2 lists: n1'")
     holds_for(lambda: hosts.run("n3", "muster leader")[0] != 0, GOSSIP_SECONDS, "n3 has created a second set")
     return old["cluster_id"]
 

@@ -34,7 +34,7 @@ def a_new_voter_names_the_stopped_voter_and_waits_until_it_is_evicted(run):
     succeeds(member, "wait", f"--member={old.name}=left", "--timeout=30s")
     admin.enrol(member, new).start()
     remedy = f"`muster force-leave --prune {old.name}` on {member.name}"
-    diagnosed(new, "the earlier voters are down", remedy)
+    diagnosed(new, "no voter of the earlier voter set responds", remedy)
     wait_until(lambda: remedy in succeeds(new, "leader", code=4).stdout, 10, "the remedy in `muster leader`")
     admin.run(member, "evict", old.name, "--yes")
     wait_for_voters(new, 1)

@@ -10,6 +10,8 @@ namespace muster::election {
 
 namespace {
 
+constexpr char reset_spares[] = "`muster leader reset` on each running spare";
+
 const MemberHint* find_sender(const GossipHints& hints, BytesView from_name) {
     if (const MemberHint* member = hints.find(from_name))
         return member;
@@ -17,6 +19,17 @@ const MemberHint* find_sender(const GossipHints& hints, BytesView from_name) {
         if (short_name(name) == from_name)
             return &member;
     return nullptr;
+}
+
+std::string join_names(const std::vector<Bytes>& names) {
+    std::string text;
+    for (const Bytes& name : names)
+        text += (text.empty() ? "" : ", ") + name;
+    return text;
+}
+
+std::string prune_command(const std::vector<Bytes>& names) {
+    return "`muster force-leave --prune " + shell_argument_for(names) + "`";
 }
 
 }  // namespace
@@ -35,6 +48,35 @@ std::vector<ListedVoter> listed_voters(const HardState& state, const GossipHints
         }
     }
     return voters;
+}
+
+std::string describe_earlier_set(const HardState& state, const GossipHints& hints) {
+    std::vector<Bytes> all;
+    std::vector<Bytes> down;
+    for (const ListedVoter& voter : listed_voters(state, hints)) {
+        if (voter.name == state.name)
+            continue;
+        all.push_back(voter.name);
+        if (!hints.find(voter.name)->alive)
+            down.push_back(voter.name);
+    }
+    if (all.empty())
+        return {};
+    std::string remedy = down.empty() ? "" : prune_command(down);
+    if (down.size() < all.size())
+        remedy += (down.empty() ? "" : ", and ") + std::string(reset_spares);
+    return "waiting for the earlier voters or spares that this host lists: " + join_names(all) +
+           " (start the voters; if all are lost permanently, run " + remedy + ")";
+}
+
+bool are_all_voters_wiped(const HardState& state, const GossipHints& hints) {
+    const auto is_wiped = [&](const Voter& voter) {
+        const MemberHint* member = hints.find(voter.name);
+        return member != nullptr && member->tag.candidate && member->tag.id != voter.id &&
+               member->tag.cluster == no_cluster;
+    };
+    return state.record &&
+           std::all_of(state.record->voters.begin(), state.record->voters.end(), is_wiped);
 }
 
 void AbsentVoters::on_response(const HardState& state, const GossipHints& hints,
@@ -65,16 +107,15 @@ std::vector<Bytes> AbsentVoters::names(const GossipHints& hints) const {
 std::string AbsentVoters::describe(const GossipHints& hints) const {
     const std::vector<Bytes> absent = names(hints);
     const MemberHint& lister = *hints.find(listed_by_.at(absent.front()));
-    std::string text = "waiting for the earlier voters that " + lister.name + " lists: ";
-    for (const Bytes& name : absent)
-        text += (&name == absent.data() ? "" : ", ") + name;
+    const std::string text = "waiting for the earlier voters or spares that " + lister.name +
+                             " lists: " + join_names(absent) + " (start them" +
+                             (lister.alive ? "" : " or " + lister.name) +
+                             ", and if no voter is left, run " + reset_spares;
     if (lister.alive) {
-        return text +
-               " (start them; if they are lost permanently, run `muster force-leave --prune " +
-               shell_argument_for(absent) + "` on " + lister.name + ")";
+        return text + "; if they are lost permanently, run " + prune_command(absent) + " on " +
+               lister.name + ")";
     }
-    return text + " (start them or " + lister.name +
-           "; if all are lost permanently, run `muster force-leave " +
+    return text + "; if all are lost permanently, run `muster force-leave " +
            shell_argument(lister.name, "--prune") + "`)";
 }
 

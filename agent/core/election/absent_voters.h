@@ -20,6 +20,14 @@ bool is_abandoned(const HardState& state, const MemberHint& member);
 // Returns the voters and spares in this node's member list, as many as fit in a response.
 std::vector<ListedVoter> listed_voters(const HardState& state, const GossipHints& hints);
 
+// Returns which voters and spares in a new candidate's own member list keep it from bootstrapping,
+// and how to go on without them. Returns an empty string if there are none.
+std::string describe_earlier_set(const HardState& state, const GossipHints& hints);
+
+// Returns true if every voter in this node's record is back with a new id and without a cluster.
+bool are_all_voters_wiped(const HardState& state, const GossipHints& hints);
+
+// A member's tag does not tell a voter from a spare, so "voter" means either one here.
 class AbsentVoters {
 public:
     // Records the voters that a member lists. A voter is forgotten when the last member that listed

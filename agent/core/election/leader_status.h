@@ -69,6 +69,9 @@ struct LeaderStatus {
     std::uint8_t target = 0;          // desired number of voters; 0 if unknown
     std::string reason;               // why there is no leader
     bool awaiting_bootstrap = false;  // there is no leader because no cluster exists yet
+    // An earlier voter set has no voter that responds, but keeps a new one from bootstrapping.
+    // `reason` has the remedy.
+    bool awaiting_earlier_set = false;
     // The missing voters, if so many are missing that no leader can be elected. A non-voter bases
     // this on gossip. With `awaiting_bootstrap`, these are the earlier voters that it waits for.
     std::vector<Bytes> missing;

@@ -107,6 +107,7 @@ void add_awaited_voters(const StatusContext& context, LeaderStatus& status) {
     status.missing =
         context.bootstrap.awaited_voters(context.config, context.ballot.state, context.hints);
     if (!status.missing.empty()) {
+        status.awaiting_earlier_set = true;
         status.reason =
             "not bootstrapped yet: " + context.bootstrap.absent_voters().describe(context.hints);
     }
@@ -143,6 +144,11 @@ LeaderStatus leader_status(const StatusContext& context) {
             status.reason =
                 "this host has a new voter id, and waits for a leader or for all other voters to "
                 "be restored (if some cannot be, see `muster voters recover --help`)";
+        } else if (!status.leader && are_all_voters_wiped(state, context.hints)) {
+            status.awaiting_earlier_set = true;
+            status.reason =
+                "this host is a spare of earlier voters that have all lost their data (restore "
+                "them, or run `muster leader reset` here so that they can bootstrap again)";
         }
     }
     return status;

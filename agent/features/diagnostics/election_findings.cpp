@@ -30,11 +30,13 @@ void check_leader(const ElectionFacts& facts, Report& out) {
     if (!facts.no_leader)
         return;
     const ElectionFacts::NoLeader& found = *facts.no_leader;
-    if (found.awaiting_bootstrap && !found.missing_voters.empty()) {
-        out.add({"there is no leader: the earlier voters are down",
+    if (found.awaiting_earlier_set) {
+        out.add({"there is no leader: no voter of the earlier voter set responds",
                  found.reason + " (since " + found.since + ")",
-                 "start them, and this host becomes a spare; if they are lost permanently, see "
-                 "\"If no voter survives\" in docs/maintain.md"});
+                 "start its voters where this host can reach them; if all are lost permanently, "
+                 "run muster leader reset on each running spare, and muster force-leave --prune "
+                 "NAME for each voter or spare that is down (see \"If no voter survives\" in "
+                 "docs/maintain.md)"});
         return;
     }
     if (found.awaiting_bootstrap) {

@@ -17,6 +17,7 @@ struct ElectionFacts {
         std::size_t voters = 0;
         std::string reason;
         bool awaiting_bootstrap = false;
+        bool awaiting_earlier_set = false;
     };
     std::optional<NoLeader> no_leader;
     // A leader can be elected, but a voter is missing.

@@ -68,6 +68,21 @@ TEST_CASE("New voters: members that have restarted since still list the old ones
     CHECK_FALSE(any_has_record(c, added));
 }
 
+Options with_disks() {
+    Options options = LockCluster::with_election();
+    options.disks = true;
+    return options;
+}
+
+HostId start_host(Sim& sim, const Hosts& seeds, bool is_voter = false) {
+    const HostId host = sim.add();
+    sim.config(host).election->config.candidate = is_voter;
+    sim.config(host).election->config.expect = is_voter ? 1 : 0;
+    sim.set_seeds(host, seeds);
+    sim.boot(host);
+    return host;
+}
+
 TEST_CASE("New voters: the wait survives a restart while the lister is down, and ends (F31)") {
     enum class End { ListerPruned, ListerDropped, VoterPruned };
     const End end = GENERATE(End::ListerPruned, End::ListerDropped, End::VoterPruned);
@@ -117,6 +132,62 @@ TEST_CASE("New voters: a first bootstrap does not wait for a failed member after
     sim.kill(failed);
     sim.restart(voter);
     CHECK(sim.run_until([&] { return sim.leader(voter).self; }, 30s));
+}
+
+void make_candidate(LockCluster& c, HostId host) {
+    c.sim.stop_for_restart(host);
+    c.sim.config(host).election->config.candidate = true;
+    c.sim.config(host).election->config.expect = 1;
+    c.sim.boot(host);
+    c.sim.run_for(1min);
+}
+
+TEST_CASE("New voters: wiped voters and a spare of their earlier set all name its reset (F31)") {
+    constexpr HostId spare = 1;
+    LockCluster c(GENERATE(from_range(seeds(1))), 1);
+    make_candidate(c, spare);
+    REQUIRE(c.agents.record(spare) != nullptr);
+    CHECK_FALSE(c.sim.leader(spare).awaiting_earlier_set);
+    c.sim.kill(spare);
+    c.sim.run_for(1min);
+    DiskLosses(c.agents, c.checker, Random(1)).wipe_all();
+    c.sim.run_for(1min);
+    CHECK_THAT(c.sim.leader(0).reason,
+               Catch::Contains("or spares") && Catch::Contains("--prune " + c.sim.name(spare)));
+
+    c.sim.boot(spare);
+    c.sim.run_for(1min);
+    for (const HostId host : {HostId{0}, spare}) {
+        const election::LeaderStatus status = c.sim.leader(host);
+        CHECK(status.awaiting_earlier_set);
+        CHECK_THAT(status.reason,
+                   Catch::Contains("`muster leader reset`") && !Catch::Contains("--prune"));
+    }
+    c.sim.leader_request(spare, election::Reset{});
+    c.await([&] { return c.agents.leader().has_value(); }, repair);
+}
+
+TEST_CASE("New voters: a spare is not told to reset while its voter is merely down (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))), 1);
+    make_candidate(c, 1);
+    stop_voters(c, 1min);
+    CHECK_FALSE(c.sim.leader(1).awaiting_earlier_set);
+    CHECK_THAT(c.sim.leader(1).reason, !Catch::Contains("reset"));
+}
+
+TEST_CASE("New voters: one that knew the old voters says to prune them, which works (F31)") {
+    LockCluster c(GENERATE(from_range(seeds(1))), 1);
+    stop_voters(c, 1min);
+    make_candidate(c, 1);
+    const election::LeaderStatus status = c.sim.leader(1);
+    CHECK(status.awaiting_earlier_set);
+    CHECK_THAT(status.reason,
+               Catch::Contains("`muster force-leave --prune " + c.sim.name(0) + "`") &&
+                   !Catch::Contains("reset"));
+    CHECK_FALSE(c.sim.leader(2).awaiting_earlier_set);
+    c.checker.on_voters_wiped();
+    c.sim.force_leave(1, c.sim.name(0), /*prune=*/true);
+    c.await([&] { return c.sim.leader(1).self; }, repair);
 }
 
 TEST_CASE("New voters: each names the old ones, and they bootstrap once all are pruned (F31)") {

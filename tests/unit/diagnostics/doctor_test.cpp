@@ -338,8 +338,10 @@ TEST_CASE("diagnose: reports that the voters cannot elect a leader") {
     facts.no_leader = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there", true};
     CHECK(only(facts).finding == "there is no leader: the voter set is not bootstrapped");
     CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there (since 03:12)");
-    facts.no_leader = {"03:12", {"n1"}, 0, "waiting for n1", true};
-    CHECK(only(facts).finding == "there is no leader: the earlier voters are down");
+    facts.no_leader = {"03:12", {"n1"}, 0, "waiting for n1", GENERATE(false, true), true};
+    CHECK(only(facts).finding == "there is no leader: no voter of the earlier voter set responds");
+    CHECK_THAT(only(facts).remedy,
+               Contains("leader reset") && Contains("--prune") && !Contains("recover"));
     CHECK_THAT(only(facts).remedy, Contains("If no voter survives"));
 }
 
