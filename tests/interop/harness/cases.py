@@ -41,6 +41,10 @@ def case(budget=60, needs=(), long_budget=None, alone=False, provoking=(), known
     return mark
 
 
+# A case's number selects the third byte of its addresses. This many numbers leave room for five clusters in each case.
+CASE_NUMBERS = 50
+
+
 class Run:
     """What one case is given: its addresses, its directory, and what it opened, closed again at its end."""
 
@@ -55,7 +59,7 @@ class Run:
 
     def cluster(self) -> Cluster:
         part = len(self._clusters)
-        cluster = Cluster(f"{self.block}.{self.number}" if part == 0 else f"{self.block}.{self.number + 100 * part}",
+        cluster = Cluster(f"{self.block}.{self.number + CASE_NUMBERS * part}",
                           os.path.join(self.directory, f"cluster{part}"), self.replace)
         self._clusters.append(cluster)
         self._closing.callback(cluster.close)

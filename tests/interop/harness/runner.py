@@ -42,7 +42,10 @@ def options_from(arguments):
     parser.add_argument("--keep", action="store_true", help="keep the logs")
     parser.add_argument("--foreground", action="store_true", help="run one case on the terminal, without a budget")
     parser.add_argument("--jobs", type=int, default=int(os.environ.get("JOBS", 6)), help="cases at a time (default 6)")
-    return parser.parse_args(arguments)
+    options = parser.parse_args(arguments)
+    if options.jobs >= cases.CASE_NUMBERS:
+        parser.error(f"--jobs must be less than {cases.CASE_NUMBERS}")
+    return options
 
 
 def load(folder):
@@ -197,8 +200,8 @@ def run_all(options) -> int:
     while waiting or running:
         while waiting and len(running) < options.jobs and not (running and (waiting[0].alone or running[0].case.alone)):
             running.append(Running(waiting.pop(0), options, block, number))
-            while number in [one.number for one in running]:    # a long case may outlast a hundred others
-                number = (number + 1) % 100
+            while number in [one.number for one in running]:    # a long case may outlast many others
+                number = (number + 1) % cases.CASE_NUMBERS
         time.sleep(0.05)
         for one in [r for r in running if r.ended()]:
             running.remove(one)
