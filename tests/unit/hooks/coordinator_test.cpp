@@ -120,6 +120,20 @@ TEST_CASE("Coordinator: the join after an inferred failure runs if the failure w
     CHECK(line.run_for(20s) == Calls{"a: member-join x"});
 }
 
+TEST_CASE("Coordinator: the join runs if a restart has ended the retries of the failure") {
+    Settled line;
+    line['a'].hook_fails = true;
+    line.kill('b');
+    line.kill('c');
+    line.see("a", x_fails());
+    line.run_for(20s);
+    REQUIRE(line.status('a').failed > 0);
+    line['a'].hook_fails = false;
+    line.start('a');
+    line.see("a", x_joins());
+    CHECK(line.run_for(1min) == Calls{"a: member-join x"});
+}
+
 TEST_CASE("Coordinator: each of a leader's two crashes is reported once") {
     Spec spec = on_leader(GENERATE("member-failed", "member-failed,member-join"));
     spec.debounce = GENERATE(0s, 30s);
