@@ -6,6 +6,7 @@ from harness.world import World
 
 PUBLIC = "198.51.100.3"
 MOVED = "advertised address changed"
+DROP_UDP = "table inet lossy { chain input { type filter hook input priority 0; meta l4proto udp drop; }; }\n"
 
 
 def advertised(agent):
@@ -174,22 +175,39 @@ def renumber_two_hosts(run):
     for number, (host, agent) in enumerate(zip(world.hosts, cluster.agents), 101):
         agent.ip = host.ip = f"{world.network}.{number}"
         tunnel(host, "add")
-    return cluster, first, second
+    return world, cluster, first, second
 
 
 @case(needs="root")
 def a_join_while_both_hosts_are_moving_warns(run):
-    _, first, second = renumber_two_hosts(run)
+    _, _, first, second = renumber_two_hosts(run)
     check("repeat the join" in succeeds(second, "join", first.ip).stderr, "the immediate join warns")
+
+
+def renumber_until_both_have_failed(run):
+    world, cluster, first, second = renumber_two_hosts(run)
+    for agent, peer in ((first, second), (second, first)):
+        succeeds(agent, "wait", f"--member={peer.name}=failed", "--timeout=30s")
+        wait_until(lambda: advertised(agent) == agent.ip, 20, f"the new address of {agent}")
+    return world, cluster, first, second
+
+
+@case(budget=180, needs="root")
+def one_join_reunites_two_hosts_that_have_just_moved(run):
+    _, cluster, first, second = renumber_until_both_have_failed(run)
+    succeeds(second, "join", first.ip)
+    cluster.converge()
 
 
 @case(budget=180, needs="root")
 def a_join_after_both_hosts_have_moved_warns_until_it_takes_effect(run):
-    cluster, first, second = renumber_two_hosts(run)
-    for agent, peer in ((first, second), (second, first)):
-        succeeds(agent, "wait", f"--member={peer.name}=failed", "--timeout=30s")
-        wait_until(lambda: advertised(agent) == agent.ip, 20, f"the new address of {agent}")
+    world, cluster, first, second = renumber_until_both_have_failed(run)
+    # The hosts repeat their moves to each other over UDP.
+    for host in world.hosts:
+        host.run("nft", "-f", "-", stdin=DROP_UDP)
     check("repeat the join" in succeeds(second, "join", first.ip).stderr, "the early join warns")
     check(f"muster join {first.ip}" in second.cli("doctor").stdout, "doctor advises a join")
+    for host in world.hosts:
+        host.run("nft", "delete", "table", "inet", "lossy")
     wait_until(lambda: not succeeds(second, "join", first.ip).stderr, 90, "a join without a warning", every=5)
     cluster.converge()
