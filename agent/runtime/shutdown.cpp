@@ -115,8 +115,15 @@ void Shutdown::maybe_exit(TimePoint now) {
         next_poll_ = now + events_poll_interval;
         return;
     }
-    if (would_restart_lose_events())
-        log_.warn("exiting with user events that are not stored; some members may miss them");
+    // An empty queue does not mean that the events have arrived, because the agent may be cut off.
+    const bool has_unwritten_events =
+        !journal_.last_error().empty() &&
+        journal_.earliest_unwritten_ltime() != cluster::max_lamport_time;
+    if (has_unwritten_events || would_restart_lose_events()) {
+        log_.warn(
+            "exiting with user events that are not stored; they are lost unless another member has "
+            "received them");
+    }
     hook_deadline_ = never;
     on_exit_();
 }

@@ -7,7 +7,7 @@ from harness.journal import history, send_until_full
 from harness.machine import Disk
 from harness.waiting import check, check_equal, wait_until
 
-GAVE_UP = "some members may miss them"
+WARNING = "exiting with user events that are not stored"
 
 
 def send_and_restart(agent: MusterAgent, count: int) -> set[str]:
@@ -44,6 +44,23 @@ def a_restart_without_a_data_directory_first_sends_its_events(run: Run) -> None:
     check_burst_arrives(run, has_disk=False)
 
 
+@case(budget=120, needs="root")
+def an_exit_on_a_full_disk_warns_only_while_events_are_not_stored(run: Run) -> None:
+    for is_freed in False, True:
+        # Nothing is left to gossip, as on an agent that is cut off.
+        sender = run.cluster().add("muster", profile="lan")
+        disk = run.closing(Disk(sender, "4m"))
+        sender.start()
+        disk.fill()
+        sent: list[str] = []
+        send_until_full(sender, sent)
+        if is_freed:
+            disk.free()
+            wait_until(lambda: sent[-1] in {row.get("name") for row in history(sender)}, 70, "the stored events")
+        send_and_restart(sender, 1)
+        check((WARNING in sender.log()) != is_freed, f"{is_freed=}:\n{sender.log_tail()}")
+
+
 def check_wait(run: Run, *, data: bool, has_peer: bool, events: int, waits: bool) -> None:
     # Gossip is too slow for the burst, so every wait ends with the warning.
     slow = '[swim]\nbroadcast_at_once = false\ngossip_interval = "1m"\n'
@@ -53,7 +70,7 @@ def check_wait(run: Run, *, data: bool, has_peer: bool, events: int, waits: bool
         cluster.add("muster", profile="lan").start(sender)
     cluster.converge()
     send_and_restart(sender, events)
-    check((GAVE_UP in sender.log()) == waits, f"{data=}, {has_peer=}, {events=}:\n{sender.log_tail()}")
+    check((WARNING in sender.log()) == waits, f"{data=}, {has_peer=}, {events=}:\n{sender.log_tail()}")
 
 
 @case(budget=60, needs="muster")
