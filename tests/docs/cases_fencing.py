@@ -12,6 +12,13 @@ echo "$MUSTER_SELF fences $1" >> /mnt/fenced
 """
 
 
+def install_on_first_host(hosts):
+    hosts.must("n1", "touch /mnt/fenced")
+    hosts.write("n1", "/usr/local/bin/fence", FENCE)
+    hosts.write("n1", "/etc/muster/conf.d/fence.toml", block("hooks.md", "Fence a failed host"))
+    hosts.must("n1", "chmod +x /usr/local/bin/fence; muster reload")
+
+
 def wait_for_hook(hosts, condition):
     for name in SURVIVORS:
         hosts.until(name, f"muster hooks status --json | jq -e '{condition}'", 90)
@@ -45,10 +52,7 @@ def a_retried_run_spares_a_host_that_has_returned_and_a_crash_is_fenced_once(hos
 
 @scene("place 3 invited")
 def a_host_that_is_removed_during_the_wait_is_fenced_and_so_is_the_next(hosts):
-    hosts.must("n1", "touch /mnt/fenced")
-    hosts.write("n1", "/usr/local/bin/fence", FENCE)
-    hosts.write("n1", "/etc/muster/conf.d/fence.toml", block("hooks.md", "Fence a failed host"))
-    hosts.must("n1", "chmod +x /usr/local/bin/fence; muster reload")
+    install_on_first_host(hosts)
     for runs, removal in enumerate(("force-leave", "force-leave --prune"), 1):
         hosts.perform("kill n3")
         hosts.until("n1", "muster hooks status --json | jq -e '.running > 0'", 90)
@@ -57,6 +61,40 @@ def a_host_that_is_removed_during_the_wait_is_fenced_and_so_is_the_next(hosts):
         check_equal(fenced(hosts), ["n1 fences n3"] * runs, f"the calls after {removal}")
         hosts.perform("start n3")
         hosts.until("n1", "muster wait --members 3 --timeout 1s")
+
+
+@scene("place 3 invited")
+def an_agent_that_is_cut_off_during_the_wait_fences_no_host_until_it_is_back(hosts):
+    install_on_first_host(hosts)
+    hosts.perform("kill n3")
+    hosts.until("n1", "muster hooks status --json | jq -e '.running > 0'", 90)
+    hosts.perform("cut n1")
+    hosts.perform("start n3")
+    hosts.until("n1", "muster wait --member n2=failed --timeout 1s", 90)
+    hosts.until("n1", "muster hooks status --json | jq -e '.running == 0 and .waiting == 0'", 90)
+    check_equal(fenced(hosts), [], "the calls on the small side")
+
+    hosts.perform("heal")
+    for name in hosts.names:
+        hosts.until(name, "muster wait --members 3 --timeout 1s", 90)
+    hosts.perform("kill n3")
+    hosts.until("n1", "test -s /mnt/fenced", 90)
+    check_equal(fenced(hosts), ["n1 fences n3"], "the calls for a later crash")
+
+
+@scene("place 3 invited")
+def a_doubt_about_the_side_does_not_stop_a_retry_that_the_agent_allows(hosts):
+    # With `quorum`, or after failures one at a time, the large side can have fewer than half of the members.
+    script = impatient(tomllib.loads(block("hooks.md", "Fence a failed host"))["hook"][0]["shell"])
+    hosts.write("n1", "/usr/local/bin/fence", FENCE)
+    hosts.must("n1", "chmod +x /usr/local/bin/fence; touch /mnt/fenced")
+    hosts.perform("kill n2")
+    hosts.perform("kill n3")
+    hosts.until("n1", "muster wait --member n2=failed --member n3=failed --timeout 1s", 90)
+    for attempt, expected in (1, (1, [])), (2, (0, ["n1 fences n2"])):
+        hook = f"MUSTER_SELF=n1 MUSTER_MEMBER=n2 MUSTER_ATTEMPT={attempt} sh -c {shlex.quote(script)}"
+        status = hosts.run("n1", hook)[0]
+        check_equal((status, fenced(hosts)), expected, f"attempt {attempt}")
 
 
 @scene("place 2 invited")
