@@ -32,6 +32,8 @@ public:
     void record_start(const std::string& version);
     // Notes that the agent is exiting, unless it has not started.
     void record_stop();
+    // Notes a stall if the tick that is about to begin is very late.
+    void record_lag(Duration lag);
     // Takes the member events of one input of the node.
     void record(const std::vector<MemberEvent>& member_events);
     // Only logs, because the journal records this failure itself.
@@ -61,6 +63,7 @@ public:
 
 private:
     history::LeaderTracker::View leader_view(const election::LeaderStatus& status) const;
+    void note_end_of_looking();
     void note_leader(const election::LeaderStatus& status, bool is_current);
     bool shows_leader_is_gone(const election::LeaderStatus& status,
                               const std::vector<MemberEvent>& member_events) const;
@@ -82,6 +85,7 @@ private:
     std::optional<history::LeaderNote> note_;  // the last one; nullopt before the start
     // The journal's ID and its count of lost changes. If either changes, the note may be lost.
     std::pair<std::string, std::uint64_t> noted_in_;
+    bool is_looking_ = false;        // according to the notes
     bool has_named_leader_ = false;  // an event of this run has named a leader
     // Only a new incarnation can be a refutation, so the count is read again only then.
     std::uint32_t incarnation_ = 0;

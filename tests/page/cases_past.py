@@ -193,6 +193,67 @@ def a_time_after_a_clean_stop_is_shown_as_downtime(run):
     check_equal(browser.text("#past-downtime"), "", "the note before the stop")
 
 
+@case(budget=120, needs="muster")
+def the_past_agrees_with_an_agent_that_was_looking_for_its_cluster(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1", data=True).start()
+    peer = cluster.add("muster", "n2").start(agent)
+    sample(agent, "at first", members=2)
+    wait_until(lambda: len(ask(agent, "v1/ring")["members"]) == 2, 30, "a ring of two")
+    agent.send_signal(signal.SIGUSR1)
+    agent.wait_ended(30)
+    peer.send_signal(signal.SIGSTOP)
+    agent.start()
+    time.sleep(0.1)
+    at = timestamp()
+    statuses, ring = statuses_in(ask(agent, "v1/members")), ask(agent, "v1/ring")
+    peer.send_signal(signal.SIGCONT)
+    check_equal((statuses, ring["members"]), ({"n1": "alive", "n2": "failed"}, []), "the live view")
+    after = sample(agent, "after the peer's answer", members=2)
+    check_equal(statuses_in(agent.json("members", "--at", at)), statuses, "members --at")
+    past = agent.json("ring", "show", "--at", at)
+    check_equal((past["fingerprint"], past.get("approximate")), (ring["fingerprint"], None), "ring show --at")
+    browser = run.closing(Browser())
+    show(browser, agent, at)
+    expect(lambda: (browser.statuses(), browser.texts(".arc")), (statuses, []), "the page")
+    compare(browser, agent, [after])
+
+
+@case(budget=120, needs="muster")
+def a_time_when_the_agent_was_frozen_is_shown_as_downtime(run):
+    agent = serving(run.cluster(), "n1", data=True).start()
+    before = sample(agent, "before the stall", members=1)
+    agent.send_signal(signal.SIGSTOP)
+    time.sleep(6)
+    frozen = timestamp()
+    time.sleep(0.1)
+    agent.send_signal(signal.SIGCONT)
+    after = sample(agent, "after the stall", members=1)
+    check("was not running" in agent.cli("members", "--at", frozen).stderr, "the warning of muster members")
+    browser = run.closing(Browser())
+    show(browser, agent, frozen)
+    check(browser.text("#past-downtime").startswith("This agent was not running between "), browser.text("#past"))
+    for each in (before, after):
+        compare(browser, agent, [each])
+        check_equal(browser.text("#past-downtime"), "", f"the note {each.title}")
+
+
+@case(budget=120, needs="muster")
+def the_history_names_the_successor_of_a_leader_that_failed_in_a_downtime(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "c", data=True).start()
+    peers = {name: cluster.add("muster", name, data=True).start(agent) for name in "ab"}
+    leader = peers[sample(agent, "at first").leader]
+    agent.send_signal(signal.SIGUSR1)
+    agent.wait_ended(30)
+    leader.kill()
+    successor = next(each for each in peers.values() if each is not leader)
+    wait_until(lambda: answers(successor)[0] == successor.name, 60, "another leader")
+    agent.start()
+    wait_until(lambda: [c for c in history(agent) if c["event"] == "member-failed"], 60, "the failure in the history")
+    check_equal([c["new_leader"] for c in history(agent) if "new_leader" in c][-1], successor.name, "the last leader")
+
+
 @case(budget=180, needs="muster")
 def a_restart_of_the_serving_agent_adds_no_election_and_keeps_each_time(run):
     cluster = run.cluster()

@@ -23,6 +23,9 @@ bool write_leader_note(store::Database& db, const history::LeaderNote& note, std
 // Removes the cause "restart" from an event that names a leader, unless the event repeats the last
 // one of its kind. Ignores other changes.
 bool check_repeated_leader(store::Database& db, history::Change& change);
+// If `change` is the failure of the previous run's leader, which happened while the agent was down,
+// names the new leader in it, as LeaderTracker::annotate() would have. Ignores other changes.
+bool name_successor(store::Database& db, history::Change& change);
 // Completes `past`, which has the members after change `past.seq`.
 bool complete_past(store::Database& db, const history::Extent& retained,
                    const history::PointInTime& when, history::PastSnapshot& past);

@@ -113,6 +113,7 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: an unreached member counts as failed f
     add(100, Kind::MemberJoin, "unreached");
     add(100, Kind::MemberJoin, "reached");
     const std::uint64_t restarted = start(200);
+    note(201, {State::Looked});
     add(208, Kind::MemberFailed, "reached", 0, "probe-failed");
     add(210, Kind::MemberFailed, "unreached", 0, history::cause_restart);
 
@@ -122,6 +123,73 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: an unreached member counts as failed f
     CHECK(at(205).members.at("reached").state == history::MemberState::Alive);
     CHECK(after(restarted - 1).members.at("unreached").state == history::MemberState::Alive);
     CHECK(after(restarted).members.at("unreached").state == history::MemberState::Failed);
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: an agent that is looking has no peers and no ring") {
+    start(100);
+    note(100, {State::Looked});
+    add(100, Kind::MemberJoin, "self");
+    add(100, Kind::MemberJoin, "peer");
+    add(100, Kind::Ring, "default", 12);
+    const std::uint64_t restarted = start(200);
+    note(201, {State::Known, "peer", 1});
+    note(208, {State::Looked});
+    const std::uint64_t later = add(209, Kind::UserEvent, "deploy");
+    start(300);  // its next note is lost
+
+    CHECK(at(205).members.at("peer").state == history::MemberState::Failed);
+    CHECK(at(205).members.at("peer").since_ns == 200 * second);
+    CHECK(at(205).members.at("self").state == history::MemberState::Alive);
+    for (const std::int64_t seconds : {105, 199, 208, 310})
+        CHECK(at(seconds).members.at("peer").state == history::MemberState::Alive);
+    CHECK(after(restarted).ring.value().fingerprint == history::ring_not_built);
+    CHECK(after(later).ring.value().fingerprint == 12U);
+    CHECK(leader_of(after(later)) == "peer/1");
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: a stall is a downtime") {
+    start(100);
+    note(110, {State::Known, "a", 1});
+    add(137, Kind::UserEvent, "deploy");  // read before the first tick
+    note(138, {.state = State::Resumed, .term = 18 * second});
+
+    CHECK_FALSE(at(119).downtime);
+    CHECK_FALSE(at(139).downtime);
+    CHECK(at(130).downtime.value().from_ns == 120 * second);
+    CHECK(at(130).downtime.value().until_ns == 138 * second);
+    CHECK(leader_of(at(139)) == "a/1");
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: a leader that failed in a downtime has a successor") {
+    const auto successor_of = [&](const char* member) {
+        Batch batch;
+        batch.full_view =
+            Batch::FullView{at(300).members, Bytes(history::cause_restart), 300 * second, 0, true};
+        batch.full_view->members.at(member).state = history::MemberState::Failed;
+        const std::uint64_t before = db->extent()->newest;
+        REQUIRE(db->append(batch));
+        REQUIRE(db->extent()->newest == before + 1);
+        return db->changes({before + 1})->at(0).payload;
+    };
+    start(100);
+    add(100, Kind::MemberJoin, "a");
+    add(100, Kind::MemberJoin, "follower");
+    note(100, {State::Known, "a", 0});
+    start(200);
+    SECTION("without voters") {
+        note(201, {State::Known, "b", 0});
+        CHECK(successor_of("follower").empty());
+        CHECK(successor_of("a") == "b");
+    }
+    SECTION("not with voters") {
+        note(201, {State::Known, "b", 2});
+        CHECK(successor_of("a").empty());
+    }
+    SECTION("not after a later change of leader") {
+        note(201, {State::Known, "b", 0});
+        note(205, {State::Known, "c", 0});
+        CHECK(successor_of("a").empty());
+    }
 }
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: only a repeated election keeps the cause 'restart'") {
