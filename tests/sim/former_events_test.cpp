@@ -129,7 +129,7 @@ void forget_former_events(Sim& sim, HostId host) {
         swim::write_string(bytes, older);
     }
     REQUIRE(!in.failed());
-    swim::write_bool(/*withholds_events=*/false, older);
+    swim::write_bool(false, older);  // withholds_events
     swim::write_array(0, older);
     state = older;
 }

@@ -39,7 +39,8 @@ struct KeyedHost {
 
     LoadedConfig load(const std::vector<std::string>& arguments) const {
         LoadedConfig loaded = muster::load(arguments, environment());
-        REQUIRE(loaded.errors == std::vector<std::string>{});
+        CAPTURE(loaded.errors);
+        REQUIRE(loaded.errors.empty());
         return loaded;
     }
 
