@@ -62,7 +62,9 @@ class Site:
         self.world.cut(hosts, [host for host in self.hosts if host not in hosts])
 
     def heal(self):
-        self.world.heal()
+        # The hosts are repaired one by one, so the proxy's side comes last. Otherwise it would
+        # rejoin early, and then rightly suspect a host that is still cut off.
+        self.world.heal(self.hosts[::-1])
 
     def crash(self, index):
         """Stops a host. Connections to it time out, as they do after a power failure."""

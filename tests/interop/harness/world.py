@@ -140,8 +140,8 @@ class World:
             host.run("nft", "add", "rule", "inet", "faults", "arriving", "iifname", "eth0",
                      "numgen", "random", "mod", "100", "<", str(percent), "drop")
 
-    def heal(self):
-        for host in self.hosts:
+    def heal(self, hosts=None):
+        for host in hosts or self.hosts:
             host.run("nft", "flush", "chain", "inet", "faults", "arriving")
 
     def change_address(self, host, ip):
