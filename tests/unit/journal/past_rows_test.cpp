@@ -142,6 +142,7 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: an agent that is looking has no peers 
     CHECK(at(205).members.at("self").state == history::MemberState::Alive);
     for (const std::int64_t seconds : {105, 199, 208, 310})
         CHECK(at(seconds).members.at("peer").state == history::MemberState::Alive);
+    CHECK(after(restarted).members.at("peer").state == history::MemberState::Alive);
     CHECK(after(restarted).ring.value().fingerprint == history::ring_not_built);
     CHECK(after(later).ring.value().fingerprint == 12U);
     CHECK(leader_of(after(later)) == "peer/1");
