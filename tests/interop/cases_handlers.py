@@ -51,7 +51,10 @@ def a_handler_of_member_events_is_given_the_same_by_both_kinds(run):
     serf.start()
     muster.start(serf)
     cluster.converge()
-    third, fourth = cluster.add("serf", tags={"role": "db", "t": "tab\there\nand"}), cluster.add("muster", tags={"z": "1"})
+    # A serf that misses a leave reports a failure first. In the local profile the leaver sends only two copies, and a
+    # failed member can get them. So the third has the lan profile, and leaves while all others are alive.
+    third = cluster.add("serf", tags={"role": "db", "t": "tab\there\nand"}, profile="lan")
+    fourth = cluster.add("muster", tags={"z": "1"})
     third.start(serf)
     fourth.start(serf)
 
@@ -68,11 +71,11 @@ def a_handler_of_member_events_is_given_the_same_by_both_kinds(run):
     fourth.kill()
     cluster.converge()
     both_say(4)
-    third.leave()
+    fourth.start(serf)
     cluster.converge()
     both_say(5)
-    fourth.start(serf)      # which knows nothing of the third
-    cluster.converge(on=both)
+    third.leave()
+    cluster.converge()
     both_say(6)
     serf.rpc.force_leave(third.name, prune=True)
     third.status = "forgotten"
