@@ -166,6 +166,26 @@ TEST_CASE("StartPhase: the last host waits after a boot, but not after a restart
     CHECK(seconds_until_ready(sim) == 0);
 }
 
+TEST_CASE("StartPhase: only the last host to stop concludes alone that there are no settings") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
+    const bool was_last = GENERATE(false, true);
+    sim.boot(sim.add());
+    sim.set_seeds(sim.add(), {0});
+    sim.boot(1);
+    REQUIRE(sim.run_until([&] { return sim.converged(); }, 5s));
+    if (was_last)
+        sim.leave(1);
+    sim.run_for(3s);
+    REQUIRE(served_by_first(sim) == "ready view writes");
+    shut_down(sim, 0);
+    if (sim.running(1))
+        sim.kill(1);
+    sim.boot(0);
+    CHECK(seconds_until_ready(sim) == 10);
+    sim.run_for(1min);
+    CHECK(served_by_first(sim) == (was_last ? "ready view writes reads" : "ready view writes"));
+}
+
 TEST_CASE("StartPhase: a restart during the wait does not shorten it") {
     Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
     const std::string how = GENERATE("restart", "kill");

@@ -22,29 +22,30 @@ struct PhaseRules {
 // transitions.
 PhaseRules rules_of(StartPhase phase, StartOrigin origin = StartOrigin::New) {
     using Phase = StartPhase;
-    // Seeds are not the only way back, so a member without any still waits for its peers.
-    const bool is_member = origin == StartOrigin::Member;
+    // A node that has lost sight of its peers cannot know what they have stored.
+    const Phase after_wait =
+        origin == StartOrigin::Member ? Phase::AloneAfterRestart : Phase::NewCluster;
     // A node that has been in a cluster stops waiting, or the first host to boot after a power cut
     // would never become ready. A new node must not, because its empty view would pass for the
     // cluster's.
     const bool is_new = origin == StartOrigin::New;
     switch (phase) {
         case Phase::Searching:
-            return {.knowledge = Knowledge::Nothing,
-                    .after_no_seeds = is_member ? Phase::Returning : Phase::NewCluster,
-                    .after_timeout = is_new ? Phase::Unanswered : Phase::AloneAfterRestart};
+            return {
+                .knowledge = Knowledge::Nothing,
+                .after_no_seeds = expects_members(origin) ? Phase::Returning : Phase::NewCluster,
+                .after_timeout = is_new ? Phase::Unanswered : Phase::AloneAfterRestart};
         case Phase::Returning:
             return {.knowledge = Knowledge::Nothing,
                     .after_no_seeds = phase,
-                    .after_timeout = Phase::AloneAfterRestart};
+                    .after_timeout = after_wait};
         case Phase::Unanswered:
             return {.knowledge = Knowledge::Itself,
                     .after_no_seeds = Phase::NewCluster,
                     .after_timeout = phase};
         case Phase::AloneAfterRestart:
-            return {.knowledge = Knowledge::View,
-                    .after_no_seeds = is_member ? phase : Phase::NewCluster,
-                    .after_timeout = phase};
+            return {
+                .knowledge = Knowledge::View, .after_no_seeds = after_wait, .after_timeout = phase};
         case Phase::NewCluster:
         case Phase::Joined:
             break;
@@ -53,6 +54,11 @@ PhaseRules rules_of(StartPhase phase, StartOrigin origin = StartOrigin::New) {
 }
 
 }  // namespace
+
+// Seeds are not the only way back.
+bool expects_members(StartOrigin origin) {
+    return origin == StartOrigin::Member || origin == StartOrigin::LastToStop;
+}
 
 StartPhase next_phase(StartPhase phase, StartEvent event, StartOrigin origin) {
     switch (event) {

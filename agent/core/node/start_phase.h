@@ -1,6 +1,6 @@
 // The states through which a node finds its cluster, and what it may answer in each of them
 // (docs/internals/start.md). start_phase.cpp has the table of both, and JoinCoordinator feeds it
-// the events. Losing members is no event, so a node that has a view keeps it. Pure.
+// the events. The loss of members does not change the phase, so a node keeps its view. Pure.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +18,10 @@ enum class StartPhase : std::uint8_t {
 
 // What the node knows of its cluster from its previous run.
 enum class StartOrigin : std::uint8_t {
-    New,       // knows no other member
-    Survivor,  // knows that all other members are gone (see knows_who_is_gone())
-    Member,    // knows members that may be running
+    New,         // knows no other member
+    Survivor,    // knows that all other members are gone (see knows_who_is_gone())
+    LastToStop,  // was alone when it stopped, but knows members that may have returned since
+    Member,      // was with other members when it stopped
 };
 
 enum class StartEvent : std::uint8_t {
@@ -29,6 +30,8 @@ enum class StartEvent : std::uint8_t {
     StateMerged,  // a push/pull with another member is complete, whichever side began it
 };
 
+// Returns true if a node of this origin waits for other members even without seeds.
+bool expects_members(StartOrigin origin);
 // Returns the phase that follows an event. Every run begins in StartPhase::Searching.
 StartPhase next_phase(StartPhase phase, StartEvent event, StartOrigin origin);
 
