@@ -1,6 +1,7 @@
 // How fast absent hosts are found, and what the search costs (agent/core/node/search.h).
 #include <iostream>
 
+#include "swim/base/startup.h"
 #include "tests/sim/life/fleet.h"
 #include "tests/sim/voters.h"
 
@@ -118,6 +119,54 @@ TEST_CASE("Search: a returning host finds a replacement at the address of its ev
     fleet.reunite(15s);
 }
 
+TEST_CASE("Search: hosts whose saved addresses are all stale meet at a seed of their identities") {
+    Sim sim{GENERATE(from_range(seeds(3))), life_options()};
+    const bool is_clean = GENERATE(false, true);
+    const bool was_evicted = GENERATE(false, true);
+    CAPTURE(is_clean, was_evicted);
+    Fleet fleet(sim, Credentials::Invitations, 3);
+    const Hosts hosts = fleet.hosts();
+    fleet.stop(hosts[0], is_clean);
+    if (was_evicted)
+        fleet.remove(hosts[0]);
+    fleet.stop(hosts[1], is_clean);
+    fleet.stop(hosts[2], is_clean);
+    sim.move_to_address_of(hosts[2], hosts[0]);
+    sim.move(hosts[1]);
+    sim.boot(hosts[2]);
+    sim.boot(hosts[1]);
+    CHECK(sim.run_until(
+        [&] {
+            return sim.sees(hosts[1], hosts[2], Status::Alive) &&
+                   sim.sees(hosts[2], hosts[1], Status::Alive);
+        },
+        startup_period));
+}
+
+TEST_CASE("Search: two pairs with stale addresses meet at a seed of their identities") {
+    Sim sim{GENERATE(from_range(seeds(3))), life_options()};
+    Fleet fleet(sim, Credentials::Invitations, 5);
+    const Hosts hosts = fleet.hosts();
+    fleet.stop(hosts[0], /*is_clean=*/true);
+    fleet.remove(hosts[0]);
+    for (const HostId host : but(hosts, hosts[0]))
+        fleet.stop(host, /*is_clean=*/true);
+    // Each pair forms while the seed's address is unused, and knows only old addresses of the
+    // other.
+    for (const HostId host : but(hosts, hosts[0])) {
+        sim.move(host);
+        sim.boot(host);
+    }
+    sim.join(hosts[1], {hosts[2]});
+    sim.join(hosts[3], {hosts[4]});
+    sim.run_for(2min);
+    REQUIRE_FALSE(sim.sees(hosts[1], hosts[3], Status::Alive));
+    fleet.stop(hosts[4], /*is_clean=*/true);
+    sim.move_to_address_of(hosts[4], hosts[0]);
+    sim.boot(hosts[4]);
+    fleet.reunite(1min);
+}
+
 TEST_CASE("Search: a booting host waits for a listed host that it has reaped, unless evicted") {
     Sim sim{1, life_options()};
     Fleet fleet(sim, Credentials::Invitations, 2);
@@ -151,9 +200,11 @@ TEST_CASE("Search: a join succeeds on either side of a missed key change") {
     sim.run_for(1min);
     REQUIRE_FALSE(fleet.split().empty());
     const HostId joiner = hosts[GENERATE(0U, 1U)];
+    const TimePoint asked = sim.now();
     const RequestId request = sim.join(joiner, but(hosts, joiner));
-    fleet.reunite(5s);
+    REQUIRE(sim.run_until([&] { return static_cast<bool>(sim.outcome(request)); }, 5s));
     CHECK(sim.outcome(request)->succeeded == 1);
+    fleet.reunite(asked + 5s - sim.now());
 }
 
 TEST_CASE("Search: two invited hosts on a slow link find each other after a weekend") {
