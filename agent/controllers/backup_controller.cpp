@@ -20,7 +20,7 @@ namespace muster {
 // The worker thread owns these while it runs.
 struct BackupController::Job {
     backup::Archive archive;
-    bool has_identity = false;
+    std::optional<hosts::Identity> identity;
     Bytes encoded;
     api::BackupReply reply;  // without its page
 
@@ -30,8 +30,9 @@ struct BackupController::Job {
         if (!unknown)
             return unknown.error();
         if (const auto list = files.files.find(store::files::hosts); list != files.files.end()) {
-            if (auto checked = store::check_host_list(directory, list->second); !checked) {
-                if (has_identity)
+            if (auto checked = store::check_host_list(directory, list->second, identity);
+                !checked) {
+                if (identity)
                     return Error{checked.error().text + ": keep the previous backup"};
                 unknown->insert(std::lower_bound(unknown->begin(), unknown->end(), list->first),
                                 list->first);
@@ -103,7 +104,7 @@ void BackupController::encode() {
         archive.files[store::files::settings] = std::move(content);
     if (Bytes content = member_data_.copy(); !content.empty())
         archive.files[store::files::member_data] = std::move(content);
-    job_->has_identity = driver_.node().feature<HostDriver>().has_identity();
+    job_->identity = driver_.node().feature<HostDriver>().identity();
     if (const auto& list = driver_.node().feature<HostDriver>().list())
         archive.files[store::files::hosts] = list->sealed;
     if (election != nullptr && election->stored_state().id != election::no_voter)

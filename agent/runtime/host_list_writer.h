@@ -28,7 +28,7 @@ public:
     void finish();
 
     bool has_file() const;
-    // Fails if the file has been overwritten. Reads the file.
+    // Fails if the file has been overwritten or damaged. Reads the file.
     Result<void> check_file() const;
     // Returns what open() found to be lost, or an empty string.
     const std::string& loss() const { return loss_; }
@@ -43,6 +43,7 @@ private:
     NodeDriver& driver_;
     std::string directory_;
     std::string keyring_file_;
+    std::optional<hosts::Identity> identity_;
     std::string loss_;
     std::string last_error_;
     Bytes digest_;  // of the list that is being written

@@ -221,11 +221,20 @@ def a_damaged_file_that_cannot_be_copied_is_reported(run: Run) -> None:
 
 @case(budget=90, needs="muster")
 def an_overwritten_host_list_is_reported_and_never_saved(run: Run) -> None:
+    check_changed_host_list(run, lambda _: (b"", b"n1 10.0.0.1 alive\n"))
+
+
+@case(budget=90, needs="muster")
+def a_host_list_with_an_appended_line_is_reported_and_never_saved(run: Run) -> None:
+    check_changed_host_list(run, lambda intact: (intact + b"n1 10.0.0.1 alive\n",))
+
+
+def check_changed_host_list(run: Run, contents_of) -> None:
     _, agent = fill(run.cluster())
     path = data_of(agent) / "hosts"
     check(str(path) not in findings(agent), findings(agent))
-    for content in "", "n1 10.0.0.1 alive\n":
-        path.write_text(content)
+    for content in contents_of(path.read_bytes()):
+        path.write_bytes(content)
         check(all(text in findings(agent) for text in (str(path), "subdirectory", "muster backup")), findings(agent))
     backup = back_up(agent)
     agent.terminate()

@@ -45,6 +45,8 @@ struct List {
 Result<Bytes> seal_list(const Contents& contents, const swim::Key& admin_key);
 // Returns nullopt if the list is damaged, forged or has no envelope for this host.
 std::optional<List> open_list(BytesView sealed, const swim::Key& host_key);
+// Returns true if the list was written for this host, even if it has been damaged since.
+bool has_envelope_for(BytesView sealed, const swim::Key& host_key);
 
 // Returns true if an agent that has `current` must adopt `next`.
 bool supersedes(const List& next, const List& current);
