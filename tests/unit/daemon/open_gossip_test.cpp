@@ -10,7 +10,7 @@ using namespace muster;
 
 namespace {
 
-// A host on which root starts the agent. Keyring files hold one key in base64.
+// A host on which the agent starts. Keyring files hold one key in base64.
 struct KeyedHost {
     const std::string key = test::key_of('a', 32).base64();
     std::map<std::string, std::string> variables = {};
@@ -19,11 +19,12 @@ struct KeyedHost {
         {"/credentials/keyring", key},
         {"/identity", hosts::write_identity({"n1", test::key_of('b', 32)})},
         {"/etc/muster/musterd.toml", ""}};
+    bool is_root = true;
 
     Environment environment() const {
         Environment result;
         result.host_name = "n1";
-        result.is_root = true;
+        result.is_root = is_root;
         result.variable = [this](const char* name) {
             return variables.contains(name) ? variables.at(name).c_str() : nullptr;
         };
@@ -94,6 +95,28 @@ TEST_CASE("open gossip: an agent on loopback needs no key, and stays there") {
     settings.agent.interface.emplace();
     CHECK(refuse_open_gossip(settings, host.environment()));
     CHECK(settings.agent.interface.has_value() == has_key);
+}
+
+TEST_CASE("open gossip: an agent on loopback needs a key to advertise another address") {
+    const KeyedHost host;
+    for (const char* const flag : {"--advertise=127.0.0.2", "--advertise=:7000"}) {
+        CHECK(host.refusal({"--bind=127.0.0.1", flag}).empty());
+        CHECK(host.warning({"--bind=127.0.0.1", flag}).empty());
+    }
+    CHECK_FALSE(host.refusal({"--bind=127.0.0.1", "--advertise=10.0.0.1"}).empty());
+    CHECK_FALSE(host.warning({"--bind=127.0.0.1", "--advertise=10.0.0.1"}).empty());
+    CHECK_FALSE(host.warning({"--bind=127.0.0.1", "--advertise=gateway.example"}).empty());
+}
+
+TEST_CASE("open gossip: --validate tells an ordinary user that it cannot check the keys") {
+    KeyedHost host;
+    host.is_root = false;
+    const std::string service = "--config=/etc/muster/musterd.toml";
+    CHECK_THAT(host.warning({service}),
+               Catch::Contains("not checked") && !Catch::Contains("allow_unencrypted"));
+    CHECK(host.warning({service, "--keyring=/ring"}).empty());
+    CHECK_THAT(host.warning({"--data-dir=/home/user/muster"}),
+               Catch::Contains("allow_unencrypted"));
 }
 
 TEST_CASE("open gossip: the refusal names an identity that is unused or lost") {
