@@ -100,6 +100,19 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: a history without notes has downtimes 
     CHECK(leader_of(at(150)) == "?");
 }
 
+TEST_CASE_METHOD(PastJournal, "JournalDb: a run without notes does not inherit an earlier leader") {
+    start(100);
+    note(110, {State::Known, "a", 1});
+    add(200, Kind::Start, "self");  // after a crash and a downgrade
+    add(210, Kind::NewLeader, "b", 2);
+    start(300);
+    note(310, {State::Known, "b", 2});
+    CHECK(leader_of(at(115)) == "a/1");
+    CHECK(leader_of(at(205)) == "?");
+    CHECK(leader_of(at(215)) == "?");
+    CHECK(leader_of(at(315)) == "b/2");
+}
+
 TEST_CASE_METHOD(PastJournal, "JournalDb: only the newest leader notes are kept") {
     start(100);
     for (std::int64_t i = 1; i <= max_leader_notes + 1; ++i)
