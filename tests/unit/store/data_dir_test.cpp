@@ -26,6 +26,15 @@ TEST_CASE("DataDir: a second lock fails and names the holder") {
     CHECK(DataDir::lock(directory.path));
 }
 
+TEST_CASE("DataDir: a lock file that is a dangling link is named, and its target is not created") {
+    const TempDir directory;
+    std::filesystem::create_symlink("missing", directory.file("lock"));
+    const Result<DataDir> locked = DataDir::lock(directory.path);
+    REQUIRE_FALSE(locked);
+    CHECK_THAT(locked.error().text, Catch::Contains("symbolic link that leads to no file"));
+    CHECK_FALSE(std::filesystem::exists(directory.file("missing")));
+}
+
 TEST_CASE("DataDir: the lock is released when its holder dies") {
     const TempDir directory;
     int ready[2];
