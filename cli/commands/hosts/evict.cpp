@@ -126,7 +126,7 @@ private:
             all.push_back("without " + format::printable(change_.evicted) +
                           ", too few voters will remain for a leader, even if all others return "
                           "(start it and change the voters first; if it is lost, see "
-                          "`muster voters recover --help`)");
+                          "\"Recover from a lost majority\" in docs/maintain.md)");
         }
         return all;
     }
