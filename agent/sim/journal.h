@@ -38,7 +38,7 @@ public:
     const std::deque<cluster::IncomingEvent>& user_events() const { return events_; }
 
 private:
-    // These limits are those of journal::Journal::latest_user_events().
+    // These limits are those of journal::Journal::scan().
     static constexpr std::size_t max_loaded_events = 1024;
     static constexpr std::uint64_t late_changes = 1000;
 

@@ -86,11 +86,28 @@ TEST_CASE("Journal: the latest user events are loaded, however many other change
                                 : event("last"));
     }
     world.write();
-    const journal::Journal::UserEvents latest = world.journaling->latest_user_events();
+    const journal::Journal::Scan latest = world.journaling->scan();
     REQUIRE(latest.events.size() == 1024);
     CHECK(latest.events.front().name == "7");
     CHECK(latest.events.back().name == "last");
     CHECK(latest.early == (others == 0 ? 24 : 1023));
+}
+
+TEST_CASE("Journal: a scan finds an unfenced-leader event behind any number of user events") {
+    const TempDir directory;
+    World world(directory.path);
+    world.open();
+    const bool has_leader = GENERATE(false, true);
+    const std::size_t events = GENERATE(std::size_t{0}, std::size_t{5}, std::size_t{1030});
+    history::Change first = event("n1");
+    first.kind = has_leader ? Kind::UnfencedLeader : Kind::NewLeader;
+    world.record(first);
+    for (std::size_t i = 0; i < events; ++i)
+        world.record(event(std::to_string(i)));
+    world.write();
+    const journal::Journal::Scan scan = world.journaling->scan();
+    CHECK(scan.has_unfenced_leader == has_leader);
+    CHECK(scan.events.size() == std::min<std::size_t>(events, 1024));
 }
 
 TEST_CASE("Journal: writes changes in order with their original timestamps") {
