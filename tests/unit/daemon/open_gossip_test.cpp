@@ -115,8 +115,7 @@ TEST_CASE("open gossip: --validate tells an ordinary user that it cannot check t
     CHECK_THAT(host.warning({service}),
                Catch::Contains("not checked") && !Catch::Contains("allow_unencrypted"));
     CHECK(host.warning({service, "--keyring=/ring"}).empty());
-    CHECK_THAT(host.warning({"--data-dir=/home/user/muster"}),
-               Catch::Contains("allow_unencrypted"));
+    CHECK_THAT(host.warning({"--data-dir=/data"}), Catch::Contains("allow_unencrypted"));
 }
 
 TEST_CASE("open gossip: the refusal names an identity that is unused or lost") {
