@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "agent/core/election/election.h"
 #include "agent/features/locks/driver/lock_driver.h"
 #include "tests/sim/locks/disk_losses.h"
 #include "tests/sim/locks/faults.h"

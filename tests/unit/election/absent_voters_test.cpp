@@ -1,6 +1,7 @@
 // New candidates, and the voters that the members list (docs/internals/election.md, F31).
 #include "agent/core/election/absent_voters.h"
 
+#include "agent/core/election/field_codec.h"
 #include "agent/core/election/short_name.h"
 #include "tests/unit/election/test_cluster.h"
 

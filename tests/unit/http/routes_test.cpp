@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 
+#include "agent/frontends/api/protocol/locks.h"
 #include "agent/frontends/api/protocol/session.h"
 #include "agent/platform/os/descriptor.h"
 
