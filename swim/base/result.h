@@ -24,6 +24,7 @@ enum class ErrorCode : std::uint8_t {
     HistoryUnreadable,  // the journal could not be read
     LeadershipHeld,     // another command on this host holds the leadership
     KeyUsed,            // another request has claimed the `--once` key
+    InvalidExpiry,      // the expiry of a `--once` key is in the past, or beyond the limit
     PastDeadline,       // a query expired before the response was sent
     NotJoined,          // the agent cannot list services before it has joined
     NoInstance,         // no healthy instance matches a pick

@@ -162,7 +162,9 @@ def the_http_socket_accepts_only_the_newest_token_and_a_once_key_with_an_expiry(
         check_equal(call(agent, "leader-check-token", status, Term=term)["Verdict"], verdict, f"the token {term}")
 
     check("Expiry is required" in call(agent, "leader-once", 400, Key="migrate")["Error"], "the field is named")
-    check("in the past" in call(agent, "leader-once", 409, Key="migrate", Expiry=3600)["Error"], "a duration")
+    for wrong, cause in (3600, "in the past"), (int(time.time()) * 1000, "milliseconds"):
+        reply = call(agent, "leader-once", 400, Key="migrate", Expiry=wrong)
+        check(cause in reply["Error"] and reply["Code"] == "invalid-expiry", f"the reply to {wrong}: {reply}")
     described = end(begin(agent, "/v1/commands", method="GET")).json["paths"]["/v1/commands/leader-once"]["post"]
     check("Expiry" in described["requestBody"]["content"]["application/json"]["schema"]["required"], "its description")
     expiry = int(time.time()) + 3600

@@ -13,6 +13,21 @@ constexpr char once_table_full_error[] =
 
 }  // namespace
 
+Result<void> validate_once_expiry(std::uint64_t expiry, std::uint64_t wall) {
+    if (expiry < wall) {
+        return Error{
+            "field Expiry is in the past: it is a time in seconds since 1970, not a duration",
+            ErrorCode::InvalidExpiry};
+    }
+    if (expiry > max_once_expiry) {
+        return Error{
+            "field Expiry is after the year 9999: it is a time in seconds since 1970, not in "
+            "milliseconds",
+            ErrorCode::InvalidExpiry};
+    }
+    return {};
+}
+
 std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters) {
     const std::size_t needed = voters / 2 + 1;
     if (walls.size() < needed)
@@ -27,7 +42,9 @@ std::uint64_t median_wall(std::vector<std::uint64_t> walls) {
 }
 
 Result<void> add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table) {
-    std::erase_if(table, [wall](const OnceKey& each) { return each.expiry < wall; });
+    std::erase_if(table, [wall](const OnceKey& each) {
+        return each.expiry < wall || each.expiry > max_once_expiry;
+    });
     if (std::any_of(table.begin(), table.end(),
                     [&key](const OnceKey& each) { return each.hash == key.hash; })) {
         return Error{"this key was already used", ErrorCode::KeyUsed};

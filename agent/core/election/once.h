@@ -16,8 +16,13 @@ namespace muster::election {
 inline constexpr char once_key_in_doubt_error[] =
     "leadership was lost while recording the key, so it may be used up although the command did "
     "not start";
-inline constexpr char once_key_expired_error[] =
-    "field Expiry is in the past: it is a time in seconds since 1970, not a duration";
+
+// The last second of the year 9999. A time in milliseconds is above it, and would occupy a slot for
+// good. The limit does not depend on a clock, so a wrong clock cannot put a stored key beyond it.
+inline constexpr std::uint64_t max_once_expiry = 253'402'300'799;
+
+// Fails with the code InvalidExpiry unless `expiry` is from `wall` to max_once_expiry.
+Result<void> validate_once_expiry(std::uint64_t expiry, std::uint64_t wall);
 
 // Returns the latest time that the clocks of a majority have reached, or 0 if too few are known.
 // `walls` are the known clocks, in Unix seconds, and `voters` is the total number of voters.
@@ -26,8 +31,9 @@ std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters
 // correct as long as fewer than half of them are wrong.
 std::uint64_t median_wall(std::vector<std::uint64_t> walls);
 
-// Removes the keys that have expired at `wall`, then adds `key`. If the table has the key already,
-// the error has the code KeyUsed.
+// Removes the keys that have expired at `wall`, and those that an older release accepted beyond
+// max_once_expiry. Then adds `key`. If the table has the key already, the error has the code
+// KeyUsed.
 Result<void> add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table);
 
 }  // namespace muster::election

@@ -139,11 +139,11 @@ std::optional<Record> Reconfigurator::next_once_record(const LeaderContext& cont
         OnceKey key = pending_once_.front().key;
         const std::uint64_t median = median_wall(std::move(walls));
         const std::uint64_t lifetime = key.expiry - std::min(key.expiry, own_wall);
-        key.expiry = median + std::min(lifetime, UINT64_MAX - median);
-        // Such a key would be free again at once. It may also have expired while it was queued.
-        const bool has_expired = pending_once_.front().key.expiry < own_wall;
-        Result<void> result = has_expired ? Result<void>(Error{once_key_expired_error})
-                                          : add_once_key(key, wall, next.once);
+        key.expiry = std::min(median + std::min(lifetime, UINT64_MAX - median), max_once_expiry);
+        // The key may have expired while it was queued, so it is validated only now.
+        Result<void> result = validate_once_expiry(pending_once_.front().key.expiry, own_wall);
+        if (result)
+            result = add_once_key(key, wall, next.once);
         if (result && !has_room_for_once_key(context.record, next)) {
             result = Error{
                 "the election record would be too large: use fewer --once keys, jobs or kept "

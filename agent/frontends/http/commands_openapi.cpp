@@ -106,7 +106,8 @@ const char* request_rules(const api::CommandInfo& command) {
     if (&command != &api::commands::leader_once)
         return "";
     return R"(,"required":["Key","Expiry"],"description":)"
-           R"("Expiry is required. It is in seconds since 1970, and must not be in the past.")";
+           R"("Expiry is required. It is in seconds since 1970, and must not be in the past )"
+           R"(or after the year 9999.")";
 }
 
 std::string post_operation(const api::CommandSpec& command) {

@@ -365,7 +365,8 @@ TEST_CASE("run: asks again for a key only if --lasts has ended before the leader
         answer.lease_ms = answer.full_ms = 60000;
         if (std::holds_alternative<election::UseOnce>(wanted) && ++claims == 1) {
             std::this_thread::sleep_for(is_late ? 1100ms : 0ms);
-            answer.error = election::once_key_expired_error;
+            answer.error = "too late";
+            answer.code = ErrorCode::InvalidExpiry;
         }
         return answer;
     };

@@ -512,6 +512,38 @@ TEST_CASE("Election: a key whose expiry has passed is refused, and stays unused 
     CHECK(use(wall) == "this key was already used");
 }
 
+TEST_CASE("Election: an expiry beyond the limit is refused, and one at the limit is kept (F24)") {
+    constexpr std::uint64_t wall = 1'700'000'000;
+    TestCluster fixture = led_by_a();
+    // The leader's clock is behind, so it adds an hour to each expiry.
+    for (const char* name : {"A", "B", "C"}) {
+        fixture.apply_input(name, [&](Election& election, TimePoint, Output&) {
+            election.set_wall_clock(std::string(name) == "A" ? wall : wall + 3600);
+        });
+    }
+    fixture.run({"A"}, 2s);
+    const auto use = [&](std::uint64_t expiry) {
+        fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
+            CHECK(election.use_once(now, 1, {once_hash("backup"), expiry}, out));
+        });
+        fixture.settle();
+        return fixture.host("A").done.back();
+    };
+    for (const std::uint64_t expiry : {wall - 1, max_once_expiry + 1, wall * 1000})
+        CHECK(use(expiry).code == ErrorCode::InvalidExpiry);
+    CHECK(use(max_once_expiry).error.empty());
+    CHECK(use(max_once_expiry).code == ErrorCode::KeyUsed);
+}
+
+TEST_CASE("Election: stored keys beyond the limit free their slots (F24)") {
+    std::vector<OnceKey> keys{{0, max_once_expiry}};
+    for (std::uint64_t i = 1; i < max_once; ++i)
+        keys.push_back({i, max_once_expiry + i});
+    CHECK(add_once_key({99, 1000}, 500, keys));
+    CHECK(keys.size() == 2);
+    CHECK(add_once_key({0, 1000}, 500, keys).error().code == ErrorCode::KeyUsed);
+}
+
 TEST_CASE("Election: a holder that waits over a lease for a key has not vanished (F24)") {
     TestCluster fixture = led_by_a();
     const Term term = fixture.term("A");

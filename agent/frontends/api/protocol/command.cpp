@@ -12,6 +12,7 @@ namespace {
 constexpr std::pair<ErrorCode, std::string_view> code_names[] = {
     {ErrorCode::HistoryUnreadable, "history-unreadable"},
     {ErrorCode::LeadershipHeld, "leadership-held"},
+    {ErrorCode::InvalidExpiry, "invalid-expiry"},
     {ErrorCode::NotJoined, "not-joined"},
     {ErrorCode::NoInstance, "no-instance"},
     {ErrorCode::AlreadyAttached, "already-attached"},
