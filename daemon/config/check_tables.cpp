@@ -5,6 +5,7 @@
 #include "agent/features/services/http_check.h"
 #include "agent/platform/net/host_port.h"
 #include "daemon/config/table_reader.h"
+#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -23,13 +24,16 @@ public:
     }
 
     // Appends the check to `checks`, unless there is none or it has errors.
-    void add_to(std::vector<CheckSpec>& checks) {
+    void add_to(std::vector<CheckSpec>& checks, std::uint16_t instance_port,
+                const std::vector<std::uint16_t>& untested_ports) {
         read_kind_and_timing();
         if (!has_errors())
             reject_unused_keys();
         if (has_errors() || spec_.kind == CheckKind::None)
             return;
         read_target();
+        spec_.is_half_open = find("check") == nullptr &&
+                             is_in(spec_.port != 0 ? spec_.port : instance_port, untested_ports);
         read_request();
         read_tls();
         read_command();
@@ -191,7 +195,8 @@ std::vector<Option> with_check_options(const char* section, std::vector<Option> 
          "`tcp` connects to the instance. `http` and `https` (which runs curl) expect a 2xx "
          "status. `command` expects exit code 0. `ttl` expects regular calls of `muster service "
          "pass`. `attached` passes while `muster service run` is attached. `none` always passes. "
-         "Default: `tcp`, or `none` for an instance that has `[[provide.checks]]` tables."},
+         "Default: `tcp`, or `none` for an instance that has `[[provide.checks]]` tables. On "
+         "one of the `untested_ports`, the default check does not complete its connection."},
         {section,
          "check_address",
          {Text},
@@ -272,13 +277,14 @@ const std::vector<Option>& nested_check_options() {
     return options;
 }
 
-std::optional<std::vector<CheckSpec>> parse_checks(const ConfigTable& provide,
+std::optional<std::vector<CheckSpec>> parse_checks(const ConfigTable& provide, std::uint16_t port,
+                                                   const std::vector<std::uint16_t>& untested_ports,
                                                    std::vector<std::string>& errors) {
     const std::size_t errors_before = errors.size();
     std::vector<CheckSpec> checks;
     const auto add = [&](const ConfigTable& table) {
         CheckTableReader reader(table, provide);
-        reader.add_to(checks);
+        reader.add_to(checks, port, untested_ports);
         reader.append_errors(errors);
     };
     add(provide);

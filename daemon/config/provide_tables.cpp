@@ -19,11 +19,15 @@ namespace {
 class ProvideTableReader : public TableReader {
 public:
     ProvideTableReader(const ConfigTable& table, const Environment& environment)
-        : TableReader(table, "provide"), environment_(environment) {}
+        : TableReader(table, "provide"), provide_(table), environment_(environment) {}
 
-    // Returns the instance, or nullopt if the table has errors. append_errors() returns them.
-    std::optional<services::Spec> read(std::optional<std::vector<services::CheckSpec>> checks) {
+    // Returns the instance, or nullopt if the table has errors. Those of its checks are appended
+    // to `errors`, and append_errors() returns the rest.
+    std::optional<services::Spec> read(const std::vector<std::uint16_t>& untested_ports,
+                                       std::vector<std::string>& errors) {
         read_instance();
+        std::optional<std::vector<services::CheckSpec>> checks =
+            parse_checks(provide_, spec_.port, untested_ports, errors);
         read_description();
         read_consul_names();
         read_user();
@@ -126,6 +130,7 @@ private:
             fail("user", "this host has no user named '" + name + "'");
     }
 
+    const ConfigTable& provide_;
     const Environment& environment_;
     services::Spec spec_;
 };
@@ -153,13 +158,14 @@ Bytes consul_id_of(const services::Spec& spec) {
 // With `room`, it also reports each table that does not fit, which takes quadratic time.
 std::vector<services::Spec> read_provide_tables(const std::vector<ConfigTable>& tables,
                                                 const std::optional<services::Room>& room,
+                                                const std::vector<std::uint16_t>& untested_ports,
                                                 const Environment& environment,
                                                 std::vector<std::string>& errors) {
     std::vector<services::Spec> specs;
     std::vector<const ConfigTable*> accepted;
     for (const ConfigTable& table : tables) {
         ProvideTableReader reader(table, environment);
-        if (const std::optional<services::Spec> spec = reader.read(parse_checks(table, errors))) {
+        if (const std::optional<services::Spec> spec = reader.read(untested_ports, errors)) {
             const auto other = std::find_if(specs.begin(), specs.end(), [&](const auto& each) {
                 return each.name == spec->name || consul_id_of(each) == consul_id_of(*spec);
             });
@@ -251,9 +257,10 @@ std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>&
     const services::Room room{node.tags,
                               election::longest_candidate_tag(settings.election().candidate),
                               node.extra_instances};
+    const std::vector<std::uint16_t>& untested_ports = settings.agent.routing.untested_ports;
     const std::size_t earlier_errors = errors.size();
     std::vector<services::Spec> specs =
-        read_provide_tables(tables, std::nullopt, environment, errors);
+        read_provide_tables(tables, std::nullopt, untested_ports, environment, errors);
     const Result<void> fit = check_specs_fit(specs, room);
     if (fit || specs.empty())  // validate_settings() checks the tags alone
         return specs;
@@ -262,7 +269,7 @@ std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>&
         return specs;
     }
     errors.resize(earlier_errors);
-    return read_provide_tables(tables, room, environment, errors);
+    return read_provide_tables(tables, room, untested_ports, environment, errors);
 }
 
 }  // namespace muster

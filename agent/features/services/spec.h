@@ -41,6 +41,9 @@ struct CheckSpec {
     std::uint16_t port = 0;  // 0 selects the instance's port
     std::optional<TargetLimit> limit = {};  // applies to each run, after `host` is resolved
 
+    // For Tcp: resets the handshake before its last step, so the server accepts no connection.
+    bool is_half_open = false;
+
     // For Http. http_check.h has the functions that validate these.
     std::string path = "/";
     std::string method = "GET";

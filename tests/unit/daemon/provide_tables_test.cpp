@@ -137,3 +137,19 @@ TEST_CASE("Provide tables: a loopback address gets a warning unless the agent is
     CHECK_THAT(load_provides(db).warnings.at(0), Contains("the address ::1 sends clients"));
     CHECK(load_provides("bind = '127.0.0.1'\n" + db).warnings.empty());
 }
+
+TEST_CASE("Provide tables: only a default check of an untested port is half-open") {
+    const auto [file, is_half_open] = GENERATE(table<std::string, bool>({
+        {R"(provide = [{name="a", port=3306}])", true},
+        {R"(provide = [{name="a", port=80, check_port=3306}])", true},
+        {R"(provide = [{name="a", port=3306, checks=[{interval="5s"}]}])", true},
+        {"untested_ports = [80]\nprovide = [{name=\"a\", port=80}]", true},
+        {"untested_ports = [80]\nprovide = [{name=\"a\", port=3306}]", false},
+        {R"(provide = [{name="a", port=3306, check="tcp"}])", false},
+        {R"(provide = [{name="a", port=3306, check_port=80}])", false},
+    }));
+    const LoadedConfig config = load_provides(file);
+    CAPTURE(file, config.errors);
+    REQUIRE(config.errors.empty());
+    CHECK(config.settings.agent.services.at(0).checks.at(0).is_half_open == is_half_open);
+}

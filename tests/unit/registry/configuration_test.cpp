@@ -107,6 +107,15 @@ TEST_CASE("import_consul: HTTP takes precedence over a command, as in Consul") {
           services::CheckKind::Http);
 }
 
+TEST_CASE("import_consul: adds no check that connects to an untested port") {
+    const ImportResult result = import_json(R"({"services":[
+        {"name":"a","port":3306,"check":{"docker_container_id":"a","args":["b"],"interval":"9s"}},
+        {"name":"b","port":3306,"check":{"tcp":"localhost:3306","interval":"9s"}}]})");
+    const std::vector<services::Spec> specs = load_toml(result.toml).settings.agent.services;
+    CHECK(specs.at(0).checks.at(0).is_half_open);
+    CHECK_FALSE(specs.at(1).checks.at(0).is_half_open);
+}
+
 TEST_CASE("import_consul: allows extra instances if the tags are too small") {
     std::string json;
     for (int i = 0; i < 77; ++i)

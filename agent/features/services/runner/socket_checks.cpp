@@ -1,5 +1,7 @@
 #include "agent/features/services/runner/socket_checks.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -16,6 +18,20 @@
 
 namespace muster::services {
 
+namespace {
+
+// Makes the kernel delay the last ACK of the handshake by 200 ms, and makes close() send a reset.
+// If the socket is closed within that time, the server's kernel drops the handshake without telling
+// the server. HAProxy's checks do the same.
+bool leave_half_open(int fd) {
+    const int off = 0;
+    const linger reset{.l_onoff = 1, .l_linger = 0};
+    return ::setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off) == 0 &&
+           ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset) == 0;
+}
+
+}  // namespace
+
 // One connection. Its pending handlers own it. It never reads asynchronously, so that poll() can
 // take a result before the loop does.
 class SocketChecks::Run : public std::enable_shared_from_this<Run> {
@@ -24,6 +40,7 @@ public:
         : socket_(io),
           untried_(std::move(targets)),
           request_(spec.kind == CheckKind::Http ? http_request(spec, untried_.front()) : ""),
+          is_half_open_(spec.is_half_open),
           done_(std::move(done)),
           response_(spec) {}
 
@@ -34,7 +51,7 @@ public:
         remote_ = {net::to_socket(target_, !target_.is_ipv4()).address, target_.port()};
         // Asio would open the socket without SOCK_CLOEXEC.
         os::Descriptor opened(::socket(remote_.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
-        if (!opened)
+        if (!opened || (is_half_open_ && !leave_half_open(opened.get())))
             return try_next(errno);
         std::error_code error;
         socket_.assign(remote_.protocol(), opened.get(), error);
@@ -47,6 +64,9 @@ public:
             if (left == self->untried_.size())  // poll() may have moved on to the next target
                 self->on_connect(result.value());
         });
+        // A server on this host has already responded, and a busy loop could miss the 200 ms.
+        if (is_half_open_)
+            poll();
     }
 
     void poll() {
@@ -95,6 +115,8 @@ private:
         }
         if (failure != 0)
             return try_next(failure);
+        if (is_half_open_)
+            return finish({{true, target_.to_string() + " is listening"}});
         if (request_.empty())
             return finish({{true, "connected to " + target_.to_string()}});
         asio::async_write(
@@ -140,6 +162,7 @@ private:
     Endpoint target_;
     asio::ip::tcp::endpoint remote_;
     const std::string request_;
+    const bool is_half_open_;
     CheckDone done_;  // null once it has been called
     bool connected_ = false;
     HttpResponse response_;
