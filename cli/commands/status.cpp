@@ -226,7 +226,8 @@ void add_status_commands(CommandTable& table) {
     table.add<ShowConfig>({"config", Topic::Agent,
                            "Show the loaded configuration and each value's source", "config",
                            "The source is default, profile, file, environment or flag. Secrets are "
-                           "hidden. A reloaded value that needs a restart is not shown.\n\n"
+                           "hidden, and only full access sees the arguments of commands. A "
+                           "reloaded value that needs a restart is not shown.\n\n"
                            R"(JSON: {"key":"bind", "value":"0.0.0.0:7946", "source":"file", )"
                            R"("where":"/etc/muster/musterd.toml:3"})"});
     table.add<ShowVersion>(

@@ -3,10 +3,55 @@
 #include <utility>
 
 #include "agent/platform/format/escape.h"
+#include "agent/platform/format/secrets.h"
 
 namespace muster {
 
 namespace {
+
+// Environments and headers are hidden from everyone, because they are the place for secrets.
+std::string show_setting(const ConfigValue& setting) {
+    const OptionValue& value = setting.option->value;
+    if (value.is_secret)
+        return format::secret_text;
+    const bool is_list = value.kind == ValueKind::List || value.kind == ValueKind::Command;
+    return setting.values.size() == 1 && !is_list ? quote_value(setting.values.front())
+                                                  : quote_list(setting.values);
+}
+
+// A command's arguments and a URL's query often have a token too.
+std::string show_setting_to_reader(const ConfigValue& setting) {
+    const Option& option = *setting.option;
+    if (option.value.kind == ValueKind::Command)
+        return quote_list(format::hide_arguments(setting.values));
+    if (option.key == "shell")
+        return format::secret_text;
+    if (option.key == "path") {
+        const std::string& path = setting.values.front();
+        if (const std::size_t query = path.find('?'); query != std::string::npos)
+            return quote_value(path.substr(0, query + 1) + format::secret_text);
+    }
+    return show_setting(setting);
+}
+
+std::string show_handlers_to_reader(const Settings& settings) {
+    std::vector<std::string> handlers;
+    for (const hooks::Spec& spec : settings.agent.hooks)
+        if (spec.serf)
+            handlers.push_back(spec.on_text + "=" + format::secret_text);
+    return quote_list(handlers);
+}
+
+std::string table_text(const ConfigTable& table, std::string (*show)(const ConfigValue&)) {
+    std::string text;
+    for (const ConfigValue& setting : table.values) {
+        if (setting.option->key != "name") {
+            text += (text.empty() ? "" : ", ") + std::string(setting.option->key) + " = " +
+                    show(setting);
+        }
+    }
+    return text;
+}
 
 class EffectiveConfigBuilder {
 public:
@@ -21,6 +66,8 @@ public:
             return;
         }
         add_entry(option, option.full_key(), option.value.show(settings_));
+        if (option.key == "event_handler")
+            entries_.back().reader_value = show_handlers_to_reader(settings_);
         const Origin* const origin = origin_of(option.full_key());
         const bool by_profile = option.section == "swim" &&
                                 settings_.profile != swim::Profile::Lan && origin == nullptr;
@@ -30,26 +77,11 @@ public:
         }
     }
 
-    // Adds a [[ring]], [[hook]] or [[provide]] table as written, without its name. Environments
-    // and headers are hidden because they may contain secrets.
+    // Adds a [[ring]], [[hook]] or [[provide]] table as written, without its name.
     void add(const std::string& kind, const std::string& name, const ConfigTable& table) {
-        std::string text;
-        for (const ConfigValue& setting : table.values) {
-            if (setting.option->key == "name")
-                continue;
-            text += (text.empty() ? "" : ", ") + std::string(setting.option->key) + " = ";
-            if (setting.option->value.is_secret) {
-                text += secret_text;
-            } else if (setting.values.size() == 1 &&
-                       setting.option->value.kind != ValueKind::List &&
-                       setting.option->value.kind != ValueKind::Command) {
-                text += quote_value(setting.values.front());
-            } else {
-                text += quote_list(setting.values);
-            }
-        }
-        entries_.push_back({kind + "." + name, text, "file",
-                            table.origin.file + ":" + std::to_string(table.origin.line)});
+        entries_.push_back({kind + "." + name, table_text(table, show_setting), "file",
+                            table.origin.file + ":" + std::to_string(table.origin.line),
+                            table_text(table, show_setting_to_reader)});
         for (std::size_t i = 0; i < table.checks.size(); ++i)
             add(kind, name + ".checks." + std::to_string(i + 1), table.checks[i]);
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
 #include "swim/base/hash.h"
 
 namespace muster {
@@ -14,6 +15,22 @@ std::string handler_hook_name(std::string_view text) {
     return std::string(event_handler_prefix) + hex16(xxh3_64(text)).substr(0, 8);
 }
 
+// Returns the start of an error about a handler. The error of a reload reaches readers, so it
+// quotes only the first word.
+std::string handler_error_prefix(const std::string& text) {
+    const std::size_t end = text.find_first_of("= \t\n");
+    const bool is_cut = end != std::string::npos && end + 1 < text.size();
+    return "'" + format::printable(is_cut ? text.substr(0, end + 1) + "..." : text) + "': ";
+}
+
+// Returns true if the text before the first '=' seems to be a part of the command.
+bool has_arguments(const std::string& on_text) {
+    const std::vector<std::string> filters = hooks::EventSet::split(on_text);
+    return std::any_of(filters.begin(), filters.end(), [](const std::string& filter) {
+        return format::trim(filter).find_first_of(" \t\n") != std::string_view::npos;
+    });
+}
+
 Result<hooks::Spec> parse_event_handler(const std::string& text) {
     const std::size_t equals = text.find('=');
     const bool has_filter = equals != std::string::npos;
@@ -22,7 +39,7 @@ Result<hooks::Spec> parse_event_handler(const std::string& text) {
     spec.name = handler_hook_name(text);
     spec.on_text = has_filter && equals > 0 ? text.substr(0, equals) : "*";
     const std::string command = has_filter ? text.substr(equals + 1) : text;
-    const std::string prefix = "'" + format::printable(text) + "': ";
+    const std::string prefix = handler_error_prefix(text);
     if (command.find_first_not_of(" \t\n") == std::string::npos)
         return Error{prefix + "the command is empty (use EVENTS=COMMAND or COMMAND)"};
     if (command.find('\0') != std::string::npos)
@@ -35,7 +52,10 @@ Result<hooks::Spec> parse_event_handler(const std::string& text) {
     }
     const Result<hooks::EventSet> on = hooks::EventSet::parse(spec.on_text);
     if (!on) {
-        return Error{prefix + on.error().text +
+        return Error{prefix +
+                     (has_arguments(spec.on_text)
+                          ? "the text before the first '=' is not a list of events"
+                          : on.error().text) +
                      "; if the '=' is part of the command, write *=COMMAND"};
     }
     spec.on = *on;

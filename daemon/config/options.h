@@ -85,9 +85,6 @@ std::vector<Option> all_options();
 const Option* find_option(const std::vector<Option>& options, std::string_view section,
                           std::string_view key);
 
-// Shown in place of a secret value.
-inline constexpr char secret_text[] = "(secret)";
-
 // Format values as `muster config` shows them: "a" and ["a", "b"].
 std::string quote_value(const std::string& text);
 std::string quote_list(const std::vector<std::string>& values);

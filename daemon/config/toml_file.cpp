@@ -118,7 +118,8 @@ bool lacks_quotes(const BareValue& value) {
 // of its file.
 bool may_hold_secret(const Option& option) {
     return option.value.is_secret || option.value.kind == ValueKind::Command ||
-           option.key == "identity" || option.key == "keyring" || option.key == "consul_token_file";
+           option.key == "shell" || option.key == "event_handler" || option.key == "identity" ||
+           option.key == "keyring" || option.key == "consul_token_file";
 }
 
 // Shows the right form of a value that lacks its quotes. It repeats the value only if that cannot

@@ -99,6 +99,14 @@ TextRange with_outer_quoting(TextRange range, BytesView secret, BytesView text) 
 
 }  // namespace
 
+std::vector<Bytes> hide_arguments(std::vector<Bytes> command) {
+    if (command.size() > 1) {
+        command.resize(1);
+        command.emplace_back(secret_text);
+    }
+    return command;
+}
+
 Bytes hide_secrets(const std::vector<BytesView>& secrets, BytesView text, bool is_cut) {
     if (secrets.empty())
         return Bytes(text);

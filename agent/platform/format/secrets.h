@@ -1,4 +1,4 @@
-// Hides configured secrets in the output of checks and hooks. Pure.
+// Hides configured secrets in commands and in the output of checks and hooks. Pure.
 #pragma once
 
 #include <vector>
@@ -6,6 +6,13 @@
 #include "swim/base/bytes.h"
 
 namespace muster::format {
+
+// Shown in place of a secret value.
+inline constexpr char secret_text[] = "(secret)";
+
+// Returns `command` as a client without full access sees it: the program, and one secret_text for
+// all its arguments.
+std::vector<Bytes> hide_arguments(std::vector<Bytes> command);
 
 // Replaces each of `secrets` in `text` with "***", also where a shell has quoted it, as under
 // `set -x`. It leaves those below 4 bytes. Set `is_cut` if `text` is the end of a longer text, and

@@ -119,8 +119,8 @@ TEST_CASE("effective_config: redacts secrets completely") {
                    "encrypt_key = \"AAECAwQFBgcICQoLDA0ODw==\"\nrpc_auth = \"the-token\"\n"
                    "rpc_addr = \"127.0.0.1:1\"\n"}};
     const auto entries = host.entries();
-    CHECK(entries.at("encrypt_key").value == secret_text);
-    CHECK(entries.at("rpc_auth").value == secret_text);
+    CHECK(entries.at("encrypt_key").value == "(secret)");
+    CHECK(entries.at("rpc_auth").value == "(secret)");
     for (const auto& [key, entry] : entries) {
         CHECK(entry.value.find("the-token") == std::string::npos);
         CHECK(entry.value.find("AAECAw") == std::string::npos);

@@ -297,16 +297,25 @@ TEST_CASE("event_handler: a handler's name depends only on its specification") {
           std::vector{b, a, b + "-2", b + "-3"});
 }
 
-TEST_CASE("event_handler: an error quotes the specification and gives the cause") {
+TEST_CASE("event_handler: an error quotes the events and gives the cause") {
     const LoadedConfig wrong = loaded("", {"--event-handler", "bogus=x"});
     CHECK_THAT(only_error(wrong),
-               StartsWith("--event-handler: 'bogus=x': unknown event 'bogus' (valid events:"));
+               StartsWith("--event-handler: 'bogus=...': unknown event 'bogus' (valid events:"));
     CHECK_THAT(only_error(wrong), Contains("if the '=' is part of the command, write *=COMMAND"));
     CHECK_THAT(only_error(loaded("event_handler = [\"a\", \"member-jion=x\"]\n")),
-               StartsWith("m.toml:1: event_handler: 'member-jion=x': unknown event 'member-jion' "
+               StartsWith("m.toml:1: event_handler: 'member-jion=...': unknown event 'member-jion' "
                           "(did you mean 'member-join'?"));
     CHECK_THAT(only_error(loaded("", {}, {{"MUSTER_EVENT_HANDLER", "user="}})),
                StartsWith("MUSTER_EVENT_HANDLER: 'user=': the command is empty"));
     CHECK_THAT(only_error(loaded("event_handler = [\"user=\\u0000\"]\n")),
                Contains("the command contains a NUL byte"));
+}
+
+TEST_CASE("load: an error about a command does not repeat its arguments") {
+    const std::string file =
+        GENERATE(R"(event_handler = "curl -u T0KEN https://a/?b=c")",
+                 R"(event_handler = "usr=curl T0KEN")", R"(event_handler = "USER=T0KEN deploy")",
+                 "event_handler = curl T0KEN", "[[hook]]\nshell = curl T0KEN");
+    CAPTURE(file);
+    CHECK_THAT(only_error(loaded(file + "\n")), !Contains("T0KEN"));
 }

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "agent/frontends/api/handlers/all.h"
+#include "agent/platform/format/secrets.h"
 
 namespace muster::api {
 
@@ -51,6 +53,9 @@ void list_hooks(HookBackend& backend, NoBody, const Call<HooksReply>& call) {
     HooksReply reply;
     for (std::size_t i = 0; i < std::min(specs.size(), statuses.size()); ++i)
         reply.hooks.push_back(hook_info(specs[i], statuses[i]));
+    if (!call.caller().may_write())
+        for (HookInfo& hook : reply.hooks)
+            hook.run = format::hide_arguments(std::move(hook.run));
     call.reply(reply);
 }
 

@@ -2,6 +2,7 @@
 
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/protocol/old_voters.h"
+#include "agent/platform/format/secrets.h"
 
 namespace muster::api {
 
@@ -33,6 +34,11 @@ bool is_serf_section(std::string_view name) {
 void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
     call.caller().yield();  // this counts all members
     Stats stats = backend.status.stats();
+    if (const auto handlers = stats.find("event_handlers");
+        handlers != stats.end() && !call.caller().may_write()) {
+        for (auto& [filter, command] : handlers->second)
+            command = format::secret_text;
+    }
     if (!call.caller().extended() && call.caller().config().serf_stats)
         std::erase_if(stats, [](const auto& section) { return !is_serf_section(section.first); });
     call.reply_encoded(std::make_shared<std::string>(encode_stats(
@@ -74,7 +80,11 @@ void report_findings(Backend& backend, NoBody, const Call<DoctorReply>& call) {
 }
 
 void report_config(ConfigBackend& config, NoBody, const Call<ConfigReply>& call) {
-    call.reply({config.configuration()});
+    ConfigReply reply{config.configuration()};
+    for (ConfigEntry& entry : reply.entries)
+        if (!call.caller().may_write() && !entry.reader_value.empty())
+            entry.value = entry.reader_value;
+    call.reply(reply);
 }
 
 void reload_config(ConfigBackend& config, NoBody, const Call<ReloadReply>& call) {

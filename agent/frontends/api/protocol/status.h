@@ -99,6 +99,8 @@ struct ConfigEntry {
     std::string value = {};   // "" if unset; "(secret)" if redacted
     std::string source = {};  // "default", "profile", "file", "environment", "flag"
     std::string where = {};   // "FILE:LINE", the variable or the flag; "" for a default
+    // If not empty, clients without full access get this as `value`. It is never sent itself.
+    std::string reader_value = {};
 
     Fields fields() {
         return {{"Key", "key", key},
