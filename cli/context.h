@@ -33,6 +33,8 @@ public:
     virtual bool is_interactive() const = 0;
     // Returns true if standard error goes to systemd's journal.
     virtual bool is_journal() const { return false; }
+    // Call before printing a secret. If the output goes to a file, this makes the file private.
+    virtual void protect_output() {}
     // Asks a question. Returns false unless a person answers yes.
     virtual bool confirm(std::string_view /*question*/) { return false; }
 };

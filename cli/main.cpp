@@ -7,6 +7,7 @@
 
 #include "agent/platform/os/inherited.h"
 #include "agent/platform/os/journal_stream.h"
+#include "agent/platform/os/secret_output.h"
 #include "cli/cli.h"
 #include "swim/base/errno_text.h"
 
@@ -57,6 +58,11 @@ public:
     bool is_journal() const override {
         // Nothing changes the environment.  NOLINTNEXTLINE(concurrency-mt-unsafe)
         return muster::os::is_journal_stream(STDERR_FILENO, std::getenv("JOURNAL_STREAM"));
+    }
+    // Some file systems have no modes, so a failure does not stop the command.
+    void protect_output() override {
+        if (const auto result = muster::os::make_output_private(STDOUT_FILENO); !result)
+            err("muster: warning: " + result.error().text + "\n");
     }
     bool confirm(std::string_view question) override {
         char answer[16] = {};

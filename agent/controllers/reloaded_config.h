@@ -18,6 +18,7 @@ namespace muster {
 struct ConfigFileNotes {
     std::vector<std::string> unapplied = {};  // they differ from those loaded, or that is unknown
     std::vector<std::string> skipped = {};
+    std::vector<std::string> exposed = {};  // they have a secret, and other users can read them
 };
 
 // Compares the files on disk with one loaded configuration. It blocks on the disk, and must own all

@@ -12,6 +12,7 @@
 #include "agent/storage/store/data_dir.h"
 #include "agent/storage/store/keyring_file.h"
 #include "daemon/config/files.h"
+#include "daemon/config/secret_files.h"
 
 namespace muster {
 
@@ -83,7 +84,8 @@ Environment process_environment() {
             .find_group = gid_of,
             .list_skipped = skipped_files_in,
             .list_unread = unread_files_beside,
-            .check_files = store::check_files};
+            .check_files = store::check_files,
+            .list_exposed = exposed_file_warnings};
 }
 
 }  // namespace muster

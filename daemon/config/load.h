@@ -44,8 +44,10 @@ struct LoadedConfig {
     std::vector<std::string> files_read = {};    // config_file, those in conf.d, and keyrings
     std::string config_file = {};                // empty if no file was given
     FileDigests digests = {};                    // of config_file and those in conf.d
-    // Those of `warnings` that `muster reload` prints: about skipped files and the hooks' filters.
+    // Those of `warnings` that `muster reload` prints: about files and the hooks' filters.
     std::vector<std::string> reload_warnings = {};
+    // The files with a key, a token or an identity. An exposed keyring is an error instead.
+    std::vector<std::string> secret_files = {};
 };
 
 // Returns the keys of the options that changed and need a restart, and "[[ring]]" if a ring

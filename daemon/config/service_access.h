@@ -1,4 +1,4 @@
-// Checks for `--validate` that musterd.service can read the configuration. Root can read any file,
+// Checks and provides the access of musterd.service to its configuration. Root can read any file,
 // so a configuration that is valid for root may still stop the service from starting.
 #pragma once
 
@@ -17,5 +17,9 @@ namespace muster {
 // REQUIRES: the process has one thread.
 std::vector<std::string> service_access_warnings(const LoadedConfig& loaded,
                                                  const std::vector<std::string>& arguments);
+
+// If this process is root's and `fd` is a file of the service's configuration, makes the service's
+// user its owner, so that the service can read it even if it is private.
+Result<void> give_to_service(int fd);
 
 }  // namespace muster

@@ -14,6 +14,7 @@ struct ImportResult {
     std::string toml;                 // includes the secrets of the input
     std::vector<std::string> notes;   // settings without an equivalent, and what to do instead
     std::vector<std::string> errors;  // if not empty, `toml` is empty
+    bool may_hold_secret = false;     // `toml` has a key, a token, a command, headers or a query
 };
 
 // Each returns a TOML value on one line.

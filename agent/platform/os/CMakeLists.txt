@@ -8,6 +8,7 @@ add_library(muster_os STATIC
     links.cpp
     locked_memory.cpp
     replace_file.cpp
+    secret_output.cpp
     socket.cpp
     worker_thread.cpp)
 target_link_libraries(muster_os PUBLIC muster_swim PRIVATE Threads::Threads)

@@ -104,6 +104,7 @@ public:
         const std::string line = hosts::write_identity(
             {name_, hosts::derive_host_key(admin->key(), name_, admin->contents().counter(name_)),
              *seeds});
+        context.terminal().protect_output();
         if (context.terminal().is_interactive())
             context.warn("keep this line secret, and pass it to `muster enrol` on " + name_);
         if (!context.json())

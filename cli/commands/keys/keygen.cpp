@@ -28,8 +28,10 @@ struct GenerateKey final : Command {
     ExitStatus run(const Context& context) override {
         std::string key;
         format::append_base64(random_key(), key);
-        if (path.empty())
+        if (path.empty()) {
+            context.terminal().protect_output();
             return context.print(context.json() ? R"({"key":")" + key + "\"}\n" : key + "\n");
+        }
         if (auto result = write_new_keyring(path, key); !result)
             return context.fail(result.error());
         if (!context.json())

@@ -78,6 +78,8 @@ struct KeyOperation final : Command {
         const auto& [error, reply] = *outcome;
         if (command != nullptr)
             warn_of_absent(context, reply.gone);  // only the reply names the reaped members
+        else
+            context.terminal().protect_output();
         const ExitStatus status =
             context.print(context.json() ? keys_json(reply) : keys_text(reply));
         if (status != ExitStatus::Done || !error)

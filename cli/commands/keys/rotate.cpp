@@ -38,6 +38,8 @@ public:
             through_list_.yes = through_list_.yes || force_;
             return through_list_.run(context, client);
         }
+        if (show_)
+            context.terminal().protect_output();
         const Result<ExitStatus> status = rotate(context, client);
         return status ? *status : context.fail(status.error());
     }
