@@ -3,6 +3,7 @@
 // I/O except through the Fetch function.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -28,42 +29,52 @@ public:
     explicit ReplyCache(Fetch fetch, Duration ttl = default_ttl)
         : fetch_(std::move(fetch)), ttl_(ttl) {}
 
-    void get(TimePoint now, Callback callback) {
-        if (value_ && now - fetched_at_ <= ttl_)
+    // Passes `callback` a reply whose fetch began at `revision` of the agent's state, or later.
+    // REQUIRES: `revision` never falls.
+    void get(TimePoint now, Callback callback, std::uint64_t revision = 0) {
+        const bool is_current = revision == fetched_.revision;
+        if (value_ && is_current && now - fetched_.time <= ttl_)
             return callback(value_);
-        waiting_.push_back(std::move(callback));
-        if (std::exchange(fetching_, true))
-            return;
+        requested_ = {now, revision};
+        const bool is_fetching = !waiting_.empty();
+        (is_fetching && !is_current ? queued_ : waiting_).push_back(std::move(callback));
+        if (!is_fetching)
+            start_fetch();
+    }
+    std::size_t waiting() const { return waiting_.size() + queued_.size(); }
+
+private:
+    struct Stamp {
+        TimePoint time{};
+        std::uint64_t revision = 0;
+    };
+
+    void start_fetch() {
         value_ = nullptr;
-        fetched_at_ = now;
+        fetched_ = requested_;
         fetch_([this](Result<T> reply) {
-            fetching_ = false;
             Result<Shared> result = Error{};
             if (reply)
                 result = std::make_shared<const T>(*std::move(reply));
             else
                 result = reply.error();
             value_ = result ? *result : nullptr;
-            for (const Callback& each : std::exchange(waiting_, {}))
+            const std::vector<Callback> served =
+                std::exchange(waiting_, std::exchange(queued_, {}));
+            if (!waiting_.empty())  // first, because a callback may destroy this object
+                start_fetch();
+            for (const Callback& each : served)
                 each(result);
         });
     }
-    // Stores a value that was obtained without a fetch.
-    void put(TimePoint now, Shared value) {
-        value_ = std::move(value);
-        fetched_at_ = now;
-    }
-    // Makes the next get() fetch the value again.
-    void expire() { value_ = nullptr; }
-    std::size_t waiting() const { return waiting_.size(); }
 
-private:
     Fetch fetch_;
     Duration ttl_;
-    Shared value_;  // null unless the last fetch has succeeded
-    TimePoint fetched_at_{};
-    bool fetching_ = false;
-    std::vector<Callback> waiting_;
+    Shared value_;                   // null unless the last fetch has succeeded
+    Stamp requested_;                // of the latest request that had to wait
+    Stamp fetched_;                  // the last fetch began no earlier than this
+    std::vector<Callback> waiting_;  // for the fetch in flight
+    std::vector<Callback> queued_;   // for the next fetch, because the agent has changed since
 };
 
 }  // namespace muster::http

@@ -12,10 +12,10 @@ Response failure_response(const api::CommandInfo& command, const Error& error) {
     return error_response(is_absent ? not_found : unavailable, error.text);
 }
 
-Routes::Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes,
+Routes::Routes(os::Clock& clock, Connections connections, std::function<void()> on_changes,
                const dns::Counters* dns_counters)
     : clock_(clock),
-      connections_(connections),
+      connections_(std::move(connections)),
       on_changes_(std::move(on_changes)),
       dns_counters_(dns_counters) {
     for (const auto add_routes :
@@ -56,23 +56,14 @@ void Routes::poll_view() {
         return;
     polling_ = true;
     next_poll_at_ = clock_.now() + Cache::default_ttl;
-    const auto on_reply = [this](Result<api::MembersReply> reply) {
+    const auto on_reply = [this](const Result<api::MembersReply>& reply) {
         polling_ = false;
         if (reply)
-            on_view(*std::move(reply));
+            seen_index_ = std::max(seen_index_, reply->index.value_or(0));
         tick(clock_.now());
     };
     connections_.long_poll.call(commands::members, {}, on_reply, seen_index_ + 1,
                                 std::chrono::seconds(30));
-}
-
-void Routes::on_view(api::MembersReply members) {
-    seen_index_ = std::max(seen_index_, members.index.value_or(0));
-    const auto all = std::make_shared<const CachedReply>(CachedReply{std::move(members)});
-    for (const std::string_view command : view_commands_)
-        for (auto& [request, cached] : caches_[command])
-            cached.expire();
-    cache(connections_.current, commands::members).put(clock_.now(), all);
 }
 
 // Removes the long polls that are due and returns them.

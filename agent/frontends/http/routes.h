@@ -1,7 +1,7 @@
 // Routes maps HTTP paths to requests of the agent's local API and turns the replies into responses.
 // Each feature adds its routes from its file in routes/, and describes them in page/openapi.yaml.
 //
-// Replies about the current state are cached briefly and shared between clients. All long polls
+// Clients share a reply about the current state until the agent announces a change. All long polls
 // share one request to the agent. Routes does not use evhttp and never blocks.
 //
 // Thread safety: call all methods on the HTTP thread.
@@ -65,11 +65,13 @@ public:
         ApiClient& broadcast;  // queries to other agents, which may not reply
         ApiClient& changes;    // the watch; starting it waits for the disk
         ApiClient& locks;      // the list of locks, which comes from the leader
+
+        std::function<std::uint64_t()> revision;  // see Config::revision
     };
     // `on_changes` is called when the change buffer grows or is reset, and when the watch starts.
     // `dns_counters` is null if DNS is off. REQUIRES: `clock`, the connections and the counters
     // outlive this object.
-    Routes(os::Clock& clock, const Connections& connections, std::function<void()> on_changes,
+    Routes(os::Clock& clock, Connections connections, std::function<void()> on_changes,
            const dns::Counters* dns_counters = nullptr);
     Routes(const Routes&) = delete;
     Routes& operator=(const Routes&) = delete;
@@ -138,11 +140,12 @@ public:
         });
     }
 
-    // Passes the command's reply to `use`. The reply may be up to `ttl` old.
+    // Passes the command's reply to `use`. The reply includes all that the agent has announced.
+    // What changes without an announcement, such as a counter, may be up to `ttl` old.
     template <class Use, class Request, class Reply>
     void get(Use use, ApiClient& client, const api::Command<Request, Reply>& command,
              const Request& request = {}, Duration ttl = Cache::default_ttl) {
-        cache(client, command, request, ttl).get(now(), use);
+        cache(client, command, request, ttl).get(now(), use, connections_.revision());
     }
     template <class Request, class Reply>
     void serve_cached(ApiClient& client, const api::Command<Request, Reply>& command,
@@ -184,10 +187,6 @@ public:
     }
     // Calls `respond` once the view's index exceeds `index`, or after `wait`.
     void add_long_poll(std::uint64_t index, Duration wait, std::function<void()> respond);
-    // Makes the command's cached replies expire when a long poll sees the view change.
-    void expire_with_view(const api::CommandInfo& command) {
-        view_commands_.push_back(command.name);
-    }
 
     const Connections& connections() const { return connections_; }
     const dns::Counters* dns_counters() const { return dns_counters_; }
@@ -220,7 +219,6 @@ private:
         return caches.try_emplace(key, fetch, ttl).first->second;
     }
     void poll_view();
-    void on_view(api::MembersReply members);
     std::list<LongPoll> take_long_polls(const std::function<bool(const LongPoll&)>& is_due);
     void start_watch();
     void on_watched(const history::ChangeRecord& change);
@@ -232,7 +230,6 @@ private:
     std::map<std::string_view, Handler> handlers_;  // by path
     // By command name and encoded request.
     std::map<std::string_view, std::map<std::string, Cache>> caches_;
-    std::vector<std::string_view> view_commands_;
     std::list<LongPoll> long_polls_;
     bool polling_ = false;  // a long poll request to the agent is in flight
     TimePoint next_poll_at_{};

@@ -44,7 +44,7 @@ struct Server::Impl {
     Config config;
     Owned<event_base> base;
     os::Clock clock;  // for the HTTP thread only
-    // One per field of Routes::Connections.
+    // One per client in Routes::Connections.
     std::array<std::unique_ptr<ApiClient>, std::tuple_size_v<Descriptors>> api_clients;
     std::unique_ptr<ZoneCache> zone;
     std::unique_ptr<dns::Server> dns_server;  // null if DNS is off
@@ -110,7 +110,8 @@ void Server::Impl::open_reads() {
     const auto& [current, past, long_poll, rings, broadcast, changes, locks] = api_clients;
     reads = std::make_unique<ReadHandler>(
         clock,
-        Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks},
+        Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks,
+                            config.revision},
         dns_server ? &dns_server->counters() : nullptr, config.files);
 }
 

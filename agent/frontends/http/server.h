@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -37,6 +38,8 @@ struct Config {
     std::function<void(std::function<void()> task)> post = {};
     // Returns the agent's routing table. It is called through `post`.
     std::function<std::shared_ptr<const services::RoutingTable>()> routing_table = {};
+    // Returns a number that rises whenever the agent announces a change. Called on the HTTP thread.
+    std::function<std::uint64_t()> revision = [] { return std::uint64_t{0}; };
 };
 
 struct Site;

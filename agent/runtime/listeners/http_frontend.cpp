@@ -177,6 +177,7 @@ http::Config HttpFrontend::settings() {
     http::Config result = config_.http.value_or(http::Config{});
     result.post = loop_.poster();
     result.routing_table = [this] { return routes_.table(); };
+    result.revision = revision_.reader();
     result.warn = [this](const std::string& text) {
         loop_.post([this, text] { notices_.write({Notice::Level::Warning, text}); });
     };

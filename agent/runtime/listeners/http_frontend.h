@@ -12,6 +12,7 @@
 #include "agent/frontends/http/server.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/listeners/command_socket.h"
+#include "agent/runtime/listeners/revision.h"
 #include "agent/runtime/notice_log.h"
 #include "agent/runtime/route_monitor.h"
 
@@ -21,8 +22,13 @@ class HttpFrontend {
 public:
     // REQUIRES: the arguments outlive this object.
     HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices,
-                 RouteMonitor& routes)
-        : config_(config), loop_(loop), log_(log), notices_(notices), routes_(routes) {}
+                 RouteMonitor& routes, const Revision& revision)
+        : config_(config),
+          loop_(loop),
+          log_(log),
+          notices_(notices),
+          routes_(routes),
+          revision_(revision) {}
 
     // Starts no thread if no listener is configured. REQUIRES: `api_server` outlives this object.
     Result<void> start(api::Server& api_server);
@@ -45,6 +51,7 @@ private:
     Log& log_;
     NoticeLog& notices_;
     RouteMonitor& routes_;
+    const Revision& revision_;
     std::size_t client_descriptors_ = 0;
     std::size_t inlet_capacity_ = 0;
     bool has_sites_ = false;

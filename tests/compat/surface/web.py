@@ -80,7 +80,7 @@ def collect(run: Run, surface: Surface) -> None:
     scenario = Scenario(run)
     site = Site(scenario, surface)
     for stage in scenario.stages():
-        # The server reuses an answer of the agent for a tenth of a second.
+        # The server reuses counters for a tenth of a second.
         time.sleep(0.15)
         if stage == "alone":
             scenario.retry("drain", "on")

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 #include <string>
+#include <utility>
 
 using namespace muster;
 using namespace muster::http;
@@ -18,11 +19,14 @@ struct CacheFixture {
     }};
     std::string results;
 
-    void get(TimePoint now) {
-        cached.get(now, [this](const Result<ReplyCache<int>::Shared>& value) {
+    void get(TimePoint now, std::uint64_t revision = 0) {
+        const auto record = [this](const Result<ReplyCache<int>::Shared>& value) {
             results += (value ? std::to_string(**value) : value.error().text) + " ";
-        });
+        };
+        cached.get(now, record, revision);
     }
+    // Completes the fetch in flight, which may start the next one.
+    void finish(Result<int> reply) { std::exchange(done, nullptr)(std::move(reply)); }
 };
 
 }  // namespace
@@ -56,9 +60,38 @@ TEST_CASE("ReplyCache: an error reaches all waiters and is not cached") {
     fixture.get(TimePoint(1s));
     CHECK(fixture.fetches == 2);
     fixture.done(3);
-    fixture.cached.put(TimePoint(2s), std::make_shared<const int>(4));
-    fixture.get(TimePoint(2s));
-    CHECK(fixture.results == "silent silent 3 4 ");
+    CHECK(fixture.results == "silent silent 3 ");
+}
+
+TEST_CASE("ReplyCache: a value is reused only at the revision of its fetch") {
+    CacheFixture fixture;
+    fixture.get(TimePoint(1s), 5);
+    fixture.finish(1);
+    fixture.get(TimePoint(1s), 5);
+    CHECK(fixture.fetches == 1);
+    fixture.get(TimePoint(1s), 6);
+    CHECK(fixture.results == "1 1 ");
+    fixture.finish(2);
+    fixture.get(TimePoint(1s), 6);
+    CHECK(fixture.results == "1 1 2 2 ");
+    CHECK(fixture.fetches == 2);
+}
+
+TEST_CASE("ReplyCache: requests after a change skip the fetch in flight and share the next one") {
+    CacheFixture fixture;
+    fixture.get(TimePoint(1s), 5);
+    fixture.get(TimePoint(1s), 6);
+    fixture.get(TimePoint(1s), 7);
+    CHECK(fixture.fetches == 1);
+    CHECK(fixture.cached.waiting() == 3);
+    const bool succeeds = GENERATE(true, false);
+    fixture.finish(succeeds ? Result<int>(1) : Error{"silent"});
+    const std::string first = succeeds ? "1 " : "silent ";
+    CHECK(fixture.results == first);
+    fixture.get(TimePoint(1s), 7);
+    fixture.finish(2);
+    CHECK(fixture.results == first + "2 2 2 ");
+    CHECK(fixture.fetches == 2);
 }
 
 TEST_CASE("ReplyCache: an expired value is not served while its replacement is fetched") {

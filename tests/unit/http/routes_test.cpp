@@ -37,12 +37,13 @@ public:
             reply(Link{i}, {}, "");
         }
         const auto& [current, past, long_poll, rings, broadcast, changes, locks] = clients_;
-        routes_.emplace(
-            clock_,
-            Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks},
-            [] {});
+        routes_.emplace(clock_,
+                        Routes::Connections{*current, *past, *long_poll, *rings, *broadcast,
+                                            *changes, *locks, [this] { return revision_; }},
+                        [] {});
     }
 
+    void announce() { ++revision_; }
     std::int64_t wall_now() { return clock_.wall(clock_.now()); }
 
     void get(const std::string& path, const QueryParams& parameters = {}) {
@@ -101,6 +102,7 @@ private:
     std::optional<Routes> routes_;
     std::optional<Response> response_;
     std::uint64_t seq_ = 0;
+    std::uint64_t revision_ = 0;
 };
 
 }  // namespace
@@ -183,6 +185,18 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: responses from the cache share one body
     CHECK(response().body == first.body);
 }
 
+TEST_CASE_METHOD(RoutesFixture, "Routes: an announcement also ends a long-lived cached reply") {
+    get("/v1/locks");
+    receive<api::LocksRequest>(Locks, "locks");
+    reply(Locks, {}, api::encode(api::LocksReply{}));
+    CHECK_THAT(*response().body, !Contains("migrate"));
+    announce();
+    get("/v1/locks");
+    receive<api::LocksRequest>(Locks, "locks");
+    reply(Locks, {}, api::encode(api::LocksReply{{{.name = "migrate"}}}));
+    CHECK_THAT(*response().body, Contains("migrate"));
+}
+
 TEST_CASE_METHOD(RoutesFixture, "Routes: invalid parameters give 400") {
     const auto [path, parameters, text] = GENERATE(table<std::string, QueryParams, std::string>({
         {"/v1/history", {{"since", "12"}}, "not a change number"},
@@ -213,6 +227,7 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: a long poll of services returns a fresh
     receive<api::ServicesRequest>(Current, "services");
     reply(Current, {}, api::encode(api::ServicesReply{.index = 41}));
     receive<api::NoBody>(LongPolls, "members");
+    announce();
     reply(LongPolls, {}, "\x82\xA5Index\x2A\xA7Members\x90");  // index 42, no members
     receive<api::ServicesRequest>(Current, "services");
     reply(Current, {}, api::encode(api::ServicesReply{.index = 42}));

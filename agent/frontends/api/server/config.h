@@ -55,6 +55,8 @@ struct ServerConfig {
     bool serf_stats = true;  // clients that are not extended get only Serf's sections of `stats`
     Limits limits;
     std::function<void(const Notice&)> notice;  // receives warnings for the log; may be empty
+    // Called before a client gets the reply to a write, or a record of a stream. May be empty.
+    std::function<void()> on_announce = {};
 };
 
 struct ServerStats {

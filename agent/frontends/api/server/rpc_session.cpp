@@ -415,6 +415,8 @@ std::string RpcSession::encode_header(std::uint64_t seq, const Error& error,
 
 void RpcSession::answer(const Error& error, const SharedBytes& body) {
     busy_ = false;
+    if (route_->command->permission != Permission::Read && context_.config.on_announce)
+        context_.config.on_announce();
     const bool has_body = route_->command->has_reply_body(extended());
     std::string header = encode_header(header_.seq, error, has_body);
     // A reply's own Warning takes precedence, because a key must not appear twice.
@@ -430,6 +432,8 @@ void RpcSession::answer(const Error& error, const SharedBytes& body) {
 }
 
 void RpcSession::send_record(std::uint64_t seq, BytesView body, const Error& error) {
+    if (context_.config.on_announce)
+        context_.config.on_announce();
     sink_->send(encode_header(seq, error, /*body_follows=*/true).append(body));
 }
 

@@ -21,7 +21,6 @@ void serve_data(Routes& routes, const DataQuery& query, const Done& done) {
 
 void add_data_routes(Routes& routes) {
     routes.add("/v1/data", parse_data_query, serve_data);
-    routes.expire_with_view(commands::data);
 }
 
 }  // namespace muster::http

@@ -40,7 +40,6 @@ void add_service_routes(Routes& routes) {
     routes.add("/v1/services", parse_services_query, serve_services);
     routes.add("/v1/sd", parse_discovery_query, serve_discovery);
     routes.add("/v1/pick", parse_pick_query, serve_pick);
-    routes.expire_with_view(commands::services);
 }
 
 }  // namespace muster::http
