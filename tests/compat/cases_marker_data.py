@@ -29,7 +29,8 @@ FIXTURE_SHA256 = {"77ef786f": "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3
                   "54a83b08": "7e4e22b3727cb1c6ff99e9bff2029b18608a1f2881033bf11e0f45ab479e2e17",
                   "a70cf67e": "5b767c941dbb1e86788feea974e2564b82e1d3e7bc223fa761f2bba18344c55f",
                   "41f83263": "6a110bec2ef62ee4b80b5719a554b965b739409cb07fedad60a8f69720a41304",
-                  "a82bd586": "e7f4d6a8ba60f1df9094fe1e7673fd2d96268f4c48f2297fdd38d83393caeb11"}
+                  "a82bd586": "e7f4d6a8ba60f1df9094fe1e7673fd2d96268f4c48f2297fdd38d83393caeb11",
+                  "b4921144": "e30043edf00fa20574987ba31f2f43e58bb029649ba5cc666c55645d1e534d77"}
 FixtureCase = Callable[[Run, Path], None]
 
 
