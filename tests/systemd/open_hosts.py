@@ -8,6 +8,7 @@ import os
 import shutil
 from collections.abc import Callable
 from contextlib import ExitStack
+from pathlib import Path
 from typing import Any
 
 from credentials import CONFIG, OPEN, expect_cluster, is_encrypted, reset, restart
@@ -47,23 +48,23 @@ def seeds(world: Any) -> None:
 
 
 def install_release(host: Machine) -> None:
-    """Replaces the package's programs with those of 0.5.10, the last release that ran open without the setting."""
-    output_of("bash", REPOSITORY / "tests/upgrade/build.sh")
-    [program] = REPOSITORY.glob("build/previous/a82bd586*/musterd")
+    """Replaces the package's programs with those of the latest release."""
+    programs = Path(output_of("bash", REPOSITORY / "tests/upgrade/build.sh").splitlines()[-1])
     for name in "musterd", "muster":
         host.path(f"/usr/bin/{name}").unlink()
-        shutil.copy(program.with_name(name), host.path("/usr/bin"))
+        shutil.copy(programs / name, host.path("/usr/bin"))
 
 
-@case("an open 0.5.10 host that is upgraded without the step says what to do, and keeps its data")
+@case("an open host that is upgraded without allow_unencrypted says what to do, and keeps its data")
 def upgrade(world: Any) -> None:
     host = world.m2
     install_release(host)
-    host.write(CONFIG, "")
+    host.write(CONFIG, OPEN)
     restart(host)
     check(not is_encrypted(host), "the release has a key")
     for command in "kv put release v1", "data set route r1", "tags set colour=blue", "event deployed":
         host.run("muster", *command.split())
+    host.write(CONFIG, "")
     host.run("dpkg", "-i", "/root/muster.deb")
     wait_until("the unit has failed", lambda: host.show("musterd", "ActiveState") == "failed")
     check(host.show("musterd", "ExecMainStatus") == "2", "the exit code is not 2")
