@@ -78,6 +78,19 @@ void check_hooks(const HookFacts& facts, Report& out) {
     }
 }
 
+// check_hooks() reports lost events until their resync is queued, which repairs nothing for a hook
+// that does not get it.
+void check_unrepaired_losses(const HookFacts& facts, Report& out) {
+    for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
+        const hooks::HookStatus& hook = facts.hooks[i];
+        if (hook.lost > 0 && hook.unreported == 0 && !facts.hook_specs[i].on.wants_resync()) {
+            out.notes.push_back("hook " + hook.name + " has missed " +
+                                format::pluralize(hook.lost, "event", "events") +
+                                " because its queue was full (see `muster history`)");
+        }
+    }
+}
+
 // A hook for `all` has not asked for these events.
 bool awaits_elected_leader(const hooks::Spec& spec) {
     const std::vector<std::string> filters = hooks::EventSet::split(spec.on_text);
@@ -202,6 +215,7 @@ void diagnose(const HookFacts& facts, Report& out) {
     diagnose_configuration(facts, out);
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);
+    check_unrepaired_losses(facts, out);
     for (const FailingWatch& watch : facts.watches)
         check_watch(watch, out);
 }

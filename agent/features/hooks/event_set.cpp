@@ -150,6 +150,13 @@ bool EventSet::needs_view() const {
     });
 }
 
+bool EventSet::wants_resync() const {
+    constexpr history::KindBits kinds =
+        history::bit_of(Kind::MemberJoin) | history::bit_of(Kind::MemberUpdate) |
+        history::bit_of(Kind::Ring) | history::bit_of(Kind::Start) | history::bit_of(Kind::Gap);
+    return (kinds_ & kinds) != 0;
+}
+
 std::optional<Kind> EventSet::sample_kind() const {
     for (const KindInfo& info : history::all_kinds())
         if ((kinds_ & history::bit_of(info.kind)) != 0)

@@ -37,6 +37,10 @@ public:
     bool awaits(const history::Change& change) const;
     // Returns true if it has member or service events, and so waits for history::UnreachedMembers.
     bool needs_view() const;
+    // Returns true if its hook or watch may keep a member list, or selects `gap`. Only these run
+    // for a resync. Another script may ignore MUSTER_EVENT, and would fence or deploy the live
+    // members.
+    bool wants_resync() const;
     bool contains_query(BytesView name) const;
     bool has_queries() const;
     // Returns a kind in the set other than UserEvent, or nullopt if there is none.

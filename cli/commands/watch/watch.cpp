@@ -397,6 +397,10 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
         context_.warn("changes " + std::to_string(from) + " to " + std::to_string(*to) +
                       " are no longer in the journal");
     }
+    if (!api::watched_events(options_.on)->wants_resync()) {
+        advance();
+        return {};
+    }
     // Like a hook that has lost events, the command gets the member list to resynchronise from.
     history::Change gap;
     gap.kind = history::Kind::Gap;
@@ -534,7 +538,8 @@ void add_watch_command(CommandTable& table) {
          "If events have expired from the journal, the watch prints a gap, or runs CMD "
          "with MUSTER_EVENT=resync and the member list. If the journal's id has changed, "
          "the gap's `to` is null and $MUSTER_LOST is 0. The events of the new journal "
-         "follow.\n\n"
+         "follow. CMD gets a resync only if --on selects gap, start, member-join, member-update or "
+         "ring-changed.\n\n"
          R"(JSON of a gap: {"gap": {"from":7, "to":12}})"});
 }
 
