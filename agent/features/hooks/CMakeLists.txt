@@ -19,7 +19,8 @@ add_library(muster_hooks STATIC
     leader/survey.cpp
     net_change.cpp
     scheduler.cpp
-    split_guard.cpp)
+    split_guard.cpp
+    test_invocation.cpp)
 target_link_libraries(muster_hooks PUBLIC muster_format muster_history muster_ring)
 
 # Apart from the rest, because the CLI does not link the node.

@@ -127,7 +127,6 @@ private:
     void requeue(const Scheduler::Start& start);
     void on_start_failed(const Scheduler::Start& start, const std::string& why);
     void on_run_finished(Scheduler::RunId run, const RunResult& result);
-    Invocation make_test_invocation(const Spec& spec, const Caller& caller) const;
     Result<void> run(const Spec& spec, const process::Command& command, Duration timeout,
                      process::ProcessPool::Done done);
     Timestamp timestamp() const;
