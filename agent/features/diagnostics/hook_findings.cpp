@@ -26,10 +26,13 @@ api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
     std::string remedy = "list them with muster hooks list --dead " + hook.name;
     if (hook.overtaken > 0) {
         evidence += ", and later events have overtaken " + std::to_string(hook.overtaken);
-        remedy += ", and discard the obsolete ones with muster hooks remove " + hook.name + " SEQ";
+        remedy += ", and discard the overtaken ones with muster hooks remove " + hook.name +
+                  " SEQ, or replay them by number";
     }
-    if (hook.overtaken < hook.dead)
-        remedy += "; fix the hook, then run muster hooks replay " + hook.name + " --all";
+    if (hook.overtaken < hook.dead) {
+        remedy += "; fix the hook, then run muster hooks replay " + hook.name + " --all" +
+                  (hook.overtaken > 0 ? " for the others" : "");
+    }
     if (!hook.last_why.empty())
         evidence += "; last error: " + hook.last_why;
     return {"hook " + hook.name + " has dead letters", evidence, remedy};

@@ -114,11 +114,16 @@ void change_letters(HookBackend& backend, const ChangeLettersRequest& request,
                 !error.empty()) {
                 return call.fail(error);
             }
-            std::set<std::uint64_t> dead;
-            for (const history::DeadLetter& letter : *letters)
-                dead.insert(letter.delivery.seq);
-            const std::set<std::uint64_t> named(request.seqs.begin(), request.seqs.end());
             ChangeLettersReply reply;
+            std::set<std::uint64_t> dead;
+            for (const history::DeadLetter& letter : *letters) {
+                // An overtaken letter could undo a newer event, so it runs only if it is named.
+                if (Action == LetterAction::Replay && request.all && letter.overtaken_by)
+                    reply.overtaken.push_back(letter.delivery.seq);
+                else
+                    dead.insert(letter.delivery.seq);
+            }
+            const std::set<std::uint64_t> named(request.seqs.begin(), request.seqs.end());
             for (const std::uint64_t seq : request.all ? dead : named) {
                 if (dead.contains(seq))
                     ++reply.count;

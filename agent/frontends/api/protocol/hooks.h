@@ -146,9 +146,13 @@ struct ChangeLettersRequest {
 
 struct ChangeLettersReply {
     std::uint64_t count = 0;
-    std::vector<std::uint64_t> not_dead = {};  // requested numbers that are not dead letters
+    std::vector<std::uint64_t> not_dead = {};   // requested numbers that are not dead letters
+    std::vector<std::uint64_t> overtaken = {};  // the letters that a replay of all has left
 
-    Fields fields() { return {{"Count", count}, {"NotDead", not_dead}}; }
+    Fields fields() {
+        return {
+            {"Count", count}, {"NotDead", not_dead}, {"Overtaken", overtaken, Field::OmitIfEmpty}};
+    }
 };
 
 struct HookTestRequest {
