@@ -15,6 +15,7 @@ add_library(muster_history STATIC
     ring_diff.cpp
     instance_tags.cpp
     service_changes.cpp
+    settings_update.cpp
     status_times.cpp
     unreached_members.cpp)
 target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_format muster_ring muster_services)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "agent/features/history/settings_update.h"
+
 namespace muster::history {
 
 namespace {
@@ -60,7 +62,7 @@ Related related_to(Kind letter) {
 }
 
 bool overtakes(const Change& later, const Change& earlier) {
-    return follows(later, earlier, overtaking(earlier.kind));
+    return follows(later, earlier, overtaking(earlier.kind)) && !only_announces_settings(later);
 }
 
 std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector<Change>& later,

@@ -7,6 +7,7 @@
 
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/features/history/member_rows.h"
+#include "agent/features/history/settings_update.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/utf8_regex.h"
 
@@ -102,7 +103,7 @@ bool Filter::matches(const Change& change) const {
         return rules.matches_name(change.subject);
     if (!history::is_member_event(change.kind) && !history::is_service_event(change.kind))
         return true;
-    if (!rules.matches_name(change.subject))
+    if (!rules.matches_name(change.subject) || history::only_announces_settings(change))
         return false;
     return rules.matches_tags(change.tags) ||
            (change.tags_before && history::is_live(change.from) &&

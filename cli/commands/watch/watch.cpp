@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/features/history/settings_update.h"
 #include "agent/features/hooks/name.h"
 #include "agent/features/hooks/scheduler.h"
 #include "agent/frontends/api/client/reconnecting_client.h"
@@ -412,6 +413,10 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
 
 // Runs the command for one change until it succeeds, is skipped, or the watch must exit.
 Result<void> Watcher::deliver(Client& client, history::Change change) {
+    if (history::only_announces_settings(change)) {
+        advance();
+        return {};
+    }
     if (!is_agent_gone_) {
         if (auto result = refresh_caller(client); !result)
             return result;

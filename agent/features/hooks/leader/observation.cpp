@@ -4,6 +4,7 @@
 
 #include "agent/features/history/member_rows.h"
 #include "agent/features/history/member_snapshot.h"
+#include "agent/features/history/settings_update.h"
 #include "swim/base/hash.h"
 
 namespace muster::hooks {
@@ -44,8 +45,10 @@ std::optional<Observation> observe_member(const Change& change, const Filter& fi
         is_presence || (change.kind == Kind::MemberReap
                             ? sees_reaps || history::is_live(change.from)
                             : sees_suspicions || (is_update && (sees_tags || changes_selection)));
-    if (!sees_members || !matters || !filter.matches_name(change.subject))
+    if (!sees_members || !matters || !filter.matches_name(change.subject) ||
+        history::only_announces_settings(change)) {
         return std::nullopt;
+    }
 
     Observation seen = state_of({"member", change.subject}, value::absent);
     seen.address = change.endpoint.plain();
@@ -56,8 +59,9 @@ std::optional<Observation> observe_member(const Change& change, const Filter& fi
         return seen;
     const bool is_suspect = sees_suspicions && change.to == MemberState::Suspect;
     if (history::is_live(change.to)) {
-        seen.value = hash_of({is_suspect ? "suspect" : "alive", seen.address.to_string(),
-                              sees_tags ? change.tags : Bytes()});
+        seen.value = hash_of(
+            {is_suspect ? "suspect" : "alive", seen.address.to_string(),
+             sees_tags ? history::without_settings_tag(change.subject, change.tags) : Bytes()});
     } else {
         seen.value = change.to == MemberState::Left ? value::left : value::failed;
     }
