@@ -20,6 +20,7 @@ add_library(muster_hooks STATIC
     net_change.cpp
     scheduler.cpp
     split_guard.cpp
+    start_joins.cpp
     test_invocation.cpp)
 target_link_libraries(muster_hooks PUBLIC muster_format muster_history muster_ring)
 

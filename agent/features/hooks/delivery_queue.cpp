@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/features/hooks/start_joins.h"
 #include "swim/base/assert.h"
 
 namespace muster::hooks {
@@ -179,6 +180,14 @@ void DeliveryQueue::flush_batch(TimePoint now, std::vector<std::uint64_t>& skipp
 }
 
 bool DeliveryQueue::has_event_before(const Bytes& member, std::uint64_t seq) const {
+    const auto is_earlier_start = [&](GroupId id) {
+        return id < seq && groups_.at(id).kind == history::Kind::Start;
+    };
+    if (const auto starts = by_subject_.find(subject_of(history::Kind::Start, {}));
+        starts != by_subject_.end() && gets_start_as_joins(*spec_) &&
+        std::any_of(starts->second.begin(), starts->second.end(), is_earlier_start)) {
+        return true;
+    }
     const auto queue = by_subject_.find(subject_of(history::Kind::MemberJoin, member));
     if (queue != by_subject_.end()) {
         for (const GroupId id : queue->second) {

@@ -62,7 +62,7 @@ public:
     // Sets whether a Serf handler skips a member's events when they cancel out.
     void set_may_cancel(bool may_cancel) { may_cancel_ = may_cancel; }
     // Returns whether a Serf handler has a merged event about `member` pending that ends before
-    // `seq`.
+    // `seq`. An earlier start counts if the handler gets it as joins (start_joins.h).
     bool has_event_before(const Bytes& member, std::uint64_t seq) const;
     bool has_service_event(const Bytes& member) const;
     // Returns true if a change of this host's role waits behind a delivery that has failed.

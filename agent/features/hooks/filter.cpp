@@ -8,6 +8,7 @@
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/features/history/member_rows.h"
 #include "agent/features/history/settings_update.h"
+#include "agent/features/hooks/start_joins.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/utf8_regex.h"
 
@@ -32,6 +33,7 @@ struct Filter::Expressions {
     Spec::Whose whose = Spec::Whose::Anybody;
     Bytes self;
     bool acts_for_cluster = false;
+    bool needs_start = false;         // although `on` lacks it
     std::optional<Utf8Regex> member;  // nullopt matches any name
     std::vector<std::pair<Bytes, Utf8Regex>> tags;
 
@@ -73,6 +75,7 @@ Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
         expressions->serf_filters = EventSet::split(spec.on_text);
     expressions->whose = spec.whose;
     expressions->acts_for_cluster = has_standbys(spec);
+    expressions->needs_start = gets_start_as_joins(spec);
     expressions->self = std::move(self);
     if (!spec.member.empty()) {
         Result<Utf8Regex> compiled = Utf8Regex::compile("the name", spec.member, full_match);
@@ -92,6 +95,8 @@ Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
 
 bool Filter::matches(const Change& change) const {
     const Expressions& rules = *expressions_;
+    if (change.kind == Kind::Start && rules.needs_start)
+        return true;
     // What this host has forgotten must not be removed from what its former cluster shares.
     if (!rules.on.selects(change) || (rules.acts_for_cluster && history::is_forgotten(change)))
         return false;

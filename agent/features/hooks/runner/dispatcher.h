@@ -123,6 +123,7 @@ private:
                                                 std::vector<history::Change> changes);
     void record_attempts(const Scheduler::Start& start, unsigned attempts);
     void prepare_call(const Scheduler::Start& start, std::vector<history::Change> changes);
+    void add_members(const Scheduler::Start& start, Call call);
     void invoke(const Scheduler::Start& start, Call call);
     void requeue(const Scheduler::Start& start);
     void on_start_failed(const Scheduler::Start& start, const std::string& why);
