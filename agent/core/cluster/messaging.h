@@ -40,6 +40,7 @@ struct QueryRequest {
     Duration timeout{};  // zero selects default_query_timeout()
     // Ends the query once every selected member has responded or declined, and reports the others.
     bool wants_outcomes = false;
+    bool wants_all_hooks = false;  // see IncomingQuery
 };
 
 // Identifies an IncomingQuery until its deadline. Handles are never reused.
@@ -54,6 +55,7 @@ struct IncomingQuery {
     Bytes source;  // the querier's name; empty from old Serf releases
     TimePoint deadline;
     Endpoint from = {};  // sender of the first copy received; unspecified for a local query
+    bool wants_all_hooks = false;  // respond only once every hook for the query has succeeded
 };
 
 inline constexpr std::size_t max_outcome_detail = 200;  // bytes; the rest is cut off

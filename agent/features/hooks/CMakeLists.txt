@@ -18,6 +18,7 @@ add_library(muster_hooks STATIC
     leader/observation.cpp
     leader/survey.cpp
     net_change.cpp
+    open_query.cpp
     scheduler.cpp
     split_guard.cpp
     start_joins.cpp

@@ -122,7 +122,8 @@ Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
     query.port = self->endpoint.port();
     query.filters.assign(filters->begin(), filters->end());
     query.flags = (spec.wants_acks ? query_wants_ack : 0) |
-                  (spec.wants_outcomes ? query_wants_outcome | query_wants_progress : 0);
+                  (spec.wants_outcomes ? query_wants_outcome | query_wants_progress : 0) |
+                  (spec.wants_all_hooks ? query_wants_all_hooks : 0);
     query.id = static_cast<std::uint32_t>(random_.next() >> 33U);
     query.ltime = buffers.query_time();
     query.name = spec.name;
@@ -324,8 +325,8 @@ void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
     const QueryHandle handle =
         incoming_.add({querier, deadline, std::nullopt, /*responded=*/false});
     out.queries.push_back({handle, query.ltime, Bytes(query.name),
-                           Bytes(query.payload.value_or(BytesView())), querier.name, deadline,
-                           from});
+                           Bytes(query.payload.value_or(BytesView())), querier.name, deadline, from,
+                           (query.flags & query_wants_all_hooks) != 0});
 }
 
 bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta, Output& out) {

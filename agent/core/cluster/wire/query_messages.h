@@ -32,7 +32,9 @@ struct UserEvent {
 
 inline constexpr std::uint32_t query_wants_ack = 1;
 inline constexpr std::uint32_t query_is_not_rebroadcast = 2;
-inline constexpr std::uint32_t query_wants_outcome = 64;  // muster's own; Serf ignores it
+// The remaining flags are muster's own, and Serf ignores them.
+inline constexpr std::uint32_t query_wants_all_hooks = 32;
+inline constexpr std::uint32_t query_wants_outcome = 64;
 // The querier understands an outcome that reports a running hook.
 inline constexpr std::uint32_t query_wants_progress = 128;
 

@@ -20,6 +20,7 @@
 #include "agent/features/hooks/down_repeats.h"
 #include "agent/features/hooks/filter.h"
 #include "agent/features/hooks/invocation.h"
+#include "agent/features/hooks/open_query.h"
 #include "agent/features/hooks/runner/overtaken_letters.h"
 #include "agent/features/hooks/scheduler.h"
 #include "agent/features/hooks/spec.h"
@@ -105,7 +106,6 @@ private:
         std::size_t running_queries = 0;
         bool logged_unmatched = false;
     };
-    struct OpenQuery;
     void run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open);
     void on_query_hook_finished(const std::string& name, OpenQuery& open, RunResult result);
     void report_progress(TimePoint now);

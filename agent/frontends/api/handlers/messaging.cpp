@@ -119,7 +119,8 @@ void send_query(MessagingBackend& messaging, const QueryRequest& request,
                          .relay_factor = static_cast<std::uint8_t>(request.relay_factor),
                          .wants_acks = request.wants_acks,
                          .timeout = request.timeout,
-                         .wants_outcomes = request.wants_outcomes},
+                         .wants_outcomes = request.wants_outcomes,
+                         .wants_all_hooks = request.wants_all_hooks},
                         [weak = std::weak_ptr(running), id](const cluster::QueryReply& reply) {
                             if (const std::shared_ptr<RunningQueries> queries = weak.lock())
                                 queries->forward(id, reply);

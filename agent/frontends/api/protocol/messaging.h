@@ -35,6 +35,7 @@ struct QueryRequest {
     Duration timeout = {};  // zero selects a default that depends on the cluster's size
     // End the query once all members have answered, and report those that sent no response.
     bool wants_outcomes = false;
+    bool wants_all_hooks = false;  // a member responds only once all its hooks have succeeded
 
     Fields fields() {
         return {{"Name", name},
@@ -44,7 +45,8 @@ struct QueryRequest {
                 {"RelayFactor", relay_factor},
                 {"RequestAck", wants_acks},
                 {"Timeout", timeout},
-                {"Outcomes", wants_outcomes, Field::OmitIfEmpty}};
+                {"Outcomes", wants_outcomes, Field::OmitIfEmpty},
+                {"AllHooks", wants_all_hooks, Field::OmitIfEmpty}};
     }
     Result<void> validate() const {
         if (relay_factor <= 255)
