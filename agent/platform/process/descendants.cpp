@@ -7,12 +7,14 @@
 #include <charconv>
 #include <csignal>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string_view>
+#include <system_error>
 
 #include "swim/base/lookup.h"
 
@@ -64,10 +66,17 @@ char state_of(pid_t pid) {
     return name_end != std::string::npos && name_end + 2 < stat.size() ? stat[name_end + 2] : '\0';
 }
 
+// A script can have that name too, but its executable is the interpreter. The executable of another
+// user's process is hidden, and an upgrade appends " (deleted)" to its name.
 bool is_muster(pid_t pid) {
+    const std::string folder = "/proc/" + std::to_string(pid);
     std::string name;
-    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/comm"), name);
-    return name == "muster";
+    std::getline(std::ifstream(folder + "/comm"), name);
+    if (name != "muster")
+        return false;
+    std::error_code error;
+    const std::filesystem::path executable = std::filesystem::read_symlink(folder + "/exe", error);
+    return error || executable.filename().native().starts_with(name);
 }
 
 bool kernel_lists_children() {
