@@ -189,7 +189,7 @@ def stored_data_lists_and_replays_dead_deliveries(run):
     agent = prepare(run).start()
     check_includes(muster(agent, "hooks", "list", "--dead"), VOTER["dead"], "dead deliveries")
     check_equal(hook_calls(agent, DEAD_HOOK, LAST_SEQ), [], "calls for dead deliveries before the replay")
-    muster(agent, "hooks", "replay", DEAD_HOOK, "--all")
+    muster(agent, "hooks", "replay", DEAD_HOOK, *(str(letter["seq"]) for letter in VOTER["dead"]))
     check_hook_calls(agent, DEAD_HOOK)
     check_equal(muster(agent, "hooks", "list", "--dead"), [], "dead deliveries after the replay")
 

@@ -39,7 +39,8 @@ def runs_job(agent):
 @case(budget=90)
 def a_restored_host_has_its_data_and_resyncs_its_hooks(run):
     recorder = Recorder(run.directory)
-    agent = run.cluster().add("muster", data=True, config=hook("table", "member-failed", run=recorder.words)).start()
+    config = hook("table", "member-failed,gap", run=recorder.words)
+    agent = run.cluster().add("muster", data=True, config=config).start()
     for number in range(400):
         agent.rpc.ask("event", {"Name": f"event-{number}", "Payload": os.urandom(400), "Coalesce": False})
         time.sleep(0.005)   # the agent accepts 200 events a second

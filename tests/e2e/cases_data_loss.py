@@ -18,7 +18,8 @@ def losses(agent):
 @case(budget=60)
 def a_lost_journal_resyncs_hooks_and_stays_in_doctor_until_acknowledged(run):
     recorder = Recorder(run.directory)
-    config = hook("table", "member-failed", run=recorder.words) + hook("answer", "query", run=recorder.words)
+    config = hook("table", "member-failed,gap", run=recorder.words) + hook("answer", "query", run=recorder.words)
+    config += hook("fence", "member-failed", run=recorder.words)
     config += hook("deploy", "user:deploy", run=recorder.words)
     agent = run.cluster().add("muster", data=True, config=config).start()
     check_equal(losses(agent), [], "losses at the first start")

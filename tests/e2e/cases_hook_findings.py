@@ -72,5 +72,8 @@ def doctor_advises_a_replay_only_until_the_letter_is_overtaken(run):
     check("hooks replay" not in doctor_with(agent, "muster hooks remove pool").stdout, "no advice to replay")
     check_equal(agent.json("hooks", "list", "--dead")["overtaken_by"], "member-join", "the mark")
     wait_until(lambda: agent.json("hooks", "status")["done"] == 2, 20, "the second join")
-    agent.json("hooks", "replay", "pool", "--all")
+    seq = agent.json("hooks", "list", "--dead")["seq"]
+    left = agent.cli("hooks", "replay", "pool", "--all")
+    check(left.returncode == 4 and f"have overtaken them: {seq} " in left.stdout, left)
+    agent.json("hooks", "replay", "pool", str(seq))
     wait_until(lambda: calls.read_text().split()[2:] == ["member-leave", "member-join"], 20, calls.read_text)

@@ -1,5 +1,6 @@
 """`muster query` reports why a member did not respond, and does not wait longer than it must."""
 import json
+from pathlib import Path
 
 from harness.cases import case
 from harness.enrolment import form_enrolled, succeeds
@@ -48,7 +49,8 @@ def a_query_reports_the_outcome_of_each_member(run):
 @case(budget=90)
 def a_query_that_requires_all_names_a_host_that_is_shut_down(run):
     cluster = run.cluster()
-    here, away = (cluster.add("muster", data=True, config=hook("ping", "query:ping", shell="true")) for _ in range(2))
+    config = hook("ping", "query:ping", shell="true")
+    here, away = (cluster.add("muster", data=True, tags={"role": role}, config=config) for role in ("web", "webdb"))
     form_enrolled([here, away])
     check_equal(succeeds(here, "query", "ping", "--require-all").stderr, "", "the warnings while both run")
     away.terminate()
@@ -57,3 +59,33 @@ def a_query_that_requires_all_names_a_host_that_is_shut_down(run):
     check(warnings.endswith(f"do not get the query: {away.name}\n"), warnings)
     check_equal(succeeds(here, "query", "ping", "--require-all", f"--member={here.name}").stderr, "",
                 "the warnings of a query for another member")
+    for flag, selects in ("--tag=role=web", False), ("--tag=role=web.*", True), ("--filter-tag=role=web", True):
+        warnings = succeeds(here, "query", "ping", "--require-all", flag).stderr
+        check_equal(away.name in warnings, selects, f"whether {flag} warns of the stopped host")
+
+
+@case(budget=90)
+def a_query_that_requires_all_waits_for_every_hook_and_a_plain_one_does_not(run):
+    gate = Path(run.directory, "gate")
+    cluster = run.cluster()
+    web = cluster.add("muster", config="".join([
+        hook("log", "query", shell="echo logged"),
+        hook("bad", "query:bad", shell="sleep 0.2; exit 3"),
+        hook("good", "query:good", shell="sleep 0.2; echo deployed"),
+        hook("skipped", "query:skipped", only="quorum", shell="true"),
+        hook("slow", "query:slow", shell=f"until [ -e {gate} ]; do sleep 0.1; done")])).start()
+    other = cluster.add("muster").start(web)
+    cluster.converge()
+
+    def ask(agent, name, code, timeout="30s"):
+        flags = "--require-all", f"--member={web.name}", f"--timeout={timeout}"
+        return succeeds(agent, "query", name, *flags, code=code).stdout
+
+    for agent in web, other:
+        for name, code, text in ("good", 0, "1 response"), ("bad", 4, "hook bad: exit code 3"), \
+                                ("skipped", 4, "hook skipped: skipped because"):
+            output = ask(agent, name, code)
+            check(text in output, output)
+    check("still running" in ask(other, "slow", 3, timeout="3s"), "a hook that has not ended")
+    check_equal(outcomes(other, "slow", f"--member={web.name}"), {web.name: "response"}, "a plain query")
+    gate.touch()

@@ -44,6 +44,17 @@ def a_hooks_timeout_stops_its_steps_in_other_groups_before_the_retry(run):
 
 
 @case(needs="muster")
+def a_hook_script_named_muster_is_not_taken_for_the_cli(run):
+    steps = Steps(run)
+    script = Path(run.directory, "muster")
+    script.write_text(f"#!/bin/sh\n{steps.script}")
+    script.chmod(0o700)
+    run.cluster().add("muster", config=hook("deploy", "start", run=[str(script)], timeout="3s", retries=0)).start()
+    steps.wait_for_runs(1)
+    steps.wait_for_end()
+
+
+@case(needs="muster")
 def a_hook_that_outlasts_sigterm_leaves_no_steps_in_other_groups_behind(run):
     steps = Steps(run)
     script = f"trap : TERM\n{steps.script}sleep 100"

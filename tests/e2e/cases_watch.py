@@ -216,7 +216,7 @@ def what_retention_has_passed_by_is_a_gap_for_a_watch_and_another_journal_begins
     seqs = [row["seq"] for row in lines.rows() if row.get("seq", 0) >= oldest]
     check_equal(seqs, list(range(oldest, oldest + len(seqs))), "what follows, each once and in order")
     # The same for a command, which is told who is there.
-    watch = run.closing(Watch(agent, run.directory, "--from=1", "--name=c", "--on=leader-lost", command=recorder.words, name="command"))
+    watch = run.closing(Watch(agent, run.directory, "--from=1", "--name=c", "--on=leader-lost,gap", command=recorder.words, name="command"))
     call = wait_until(recorder.calls, 20, "the call for the gap")[0]
     check_equal((call["MUSTER_EVENT"], int(call["MUSTER_LOST"]) > 0), (b"resync", True), "what it is told")
     check_equal(call.input.split(b"\t")[0], agent.name.encode(), "who is there")

@@ -13,7 +13,7 @@ def keyring_of(run, agent):
     return pathlib.Path(run.directory, f"{agent.name}.keyring")
 
 
-def mixed_cluster(run, previous, hosts=(None,) * 3):
+def mixed_cluster(run, previous, hosts=(None,) * 3, handlers=()):
     """Returns a current agent, a released one and a Serf agent, which share a key."""
     cluster = run.cluster()
     agents = [cluster.add(kind, host=host, profile="lan", tags={"role": role})
@@ -24,6 +24,7 @@ def mixed_cluster(run, previous, hosts=(None,) * 3):
         keyring.touch(0o600)
         keyring.write_text(f'["{KEY}"]')
         agent.extra.append(f"--keyring={keyring}" if agent.kind == "muster" else f"-keyring-file={keyring}")
+        agent.extra += [f"--event-handler={handler}" for handler in handlers]
         agent.start(*cluster.running[:1])
     cluster.converge()
     return agents
@@ -37,6 +38,18 @@ def both_versions_exchange_query_outcomes(run, previous):
         text = agent.cli("query", "load", "--relay-factor=2", by=client).stdout
         for member, reason in (new, "no hook"), (old, "no hook"), (serf, "only its ack"):
             check(f"no answer from {member.name}: {reason}" in text, text)
+
+
+@case_for_each_release(budget=90, provoking=["Error invoking script", "Error writing payload"])
+def a_release_and_serf_answer_a_query_that_requires_all_hooks(run, previous):
+    agents = new, old, _ = mixed_cluster(run, previous, handlers=["query=echo logged", "query:bad=exit 1"])
+    use(new, TODAY)
+    for agent, client in (old, TODAY), (new, previous), (new, TODAY):
+        done = agent.cli("query", "good", "--require-all", "--timeout=30s", by=client)
+        check_equal(done.returncode, 0, f"the exit code of {done}")
+        check(all(f"response from {each.name}: logged" in done.stdout for each in agents), done.stdout)
+    done = new.cli("query", "bad", "--require-all", "--timeout=30s", by=TODAY)
+    check(done.returncode == 4 and f"no answer from {new.name}: hook" in done.stdout, done)
 
 
 # A probe can fall into the cut.

@@ -37,7 +37,7 @@ json = "stdin"
 run = ["{recorder}", "hook-json"]
 [[hook]]
 name = "hook-overflow"
-on = "user:flood"
+on = "user:flood,gap"
 queue = 1
 shell = "until [ -e {recorder}.go ]; do sleep 0.1; done; {recorder} hook-overflow"
 """

@@ -231,6 +231,27 @@ TEST_CASE("hooks-replay: replays the selected dead letters, or all of them") {
           std::vector<std::string>{"dead page", "replay page 3", "replay page 5", "replay page 9"});
 }
 
+TEST_CASE("hooks-replay: an overtaken letter runs only if it is named, and All still drops it") {
+    FakeBackend agent;
+    arrange(agent);
+    std::vector letters{letter("page", 3), letter("page", 5)};
+    letters.front().overtaken_by = history::Kind::MemberJoin;
+    agent.fake_hooks.letters = letters;
+    using Calls = std::vector<std::string>;
+    Calls& calls = agent.fake_hooks.calls;
+    CHECK(answer(agent, R"({"Command":"hooks-replay","Hook":"page","All":true})") ==
+          "{\"Seq\":0,\"Error\":\"\",\"Count\":1,\"NotDead\":[],\"Overtaken\":[3]}\n");
+    CHECK(calls == Calls{"dead page", "replay page 5"});
+    calls.clear();
+    CHECK(answer(agent, R"({"Command":"hooks-replay","Hook":"page","Seqs":[3]})") ==
+          "{\"Seq\":0,\"Error\":\"\",\"Count\":1,\"NotDead\":[]}\n");
+    CHECK(calls == Calls{"dead page", "replay page 3"});
+    calls.clear();
+    CHECK(answer(agent, R"({"Command":"hooks-drop","Hook":"page","All":true})") ==
+          "{\"Seq\":0,\"Error\":\"\",\"Count\":2,\"NotDead\":[]}\n");
+    CHECK(calls == Calls{"dead page", "drop page 3", "drop page 5"});
+}
+
 TEST_CASE("hooks-drop: drops dead letters and queued deliveries") {
     FakeBackend agent;
     arrange(agent, {3, 5});

@@ -353,7 +353,7 @@ TEST_CASE("watch: the command gets the member list and a distinct key for a gap"
     const TempDir folder;
     const Outcome watched = muster_at(
         agent,
-        Lines{"watch", "--from=7", "--retries=0", "--on=user"} +
+        Lines{"watch", "--from=7", "--retries=0", "--on=user,gap"} +
             recording_command(
                 folder / "record",
                 "$MUSTER_KEY $MUSTER_EVENT ${MUSTER_LOST-} $(cut -f1,3 | tr '\\t\\n' '  ')", "13"));

@@ -7,11 +7,15 @@ muster_test(hooks_tests
     invocation_json_test.cpp
     invocation_test.cpp
     net_change_test.cpp
+    open_query_test.cpp
     quorum_check_test.cpp
     replay_test.cpp
     scheduler_test.cpp
+    settings_update_test.cpp
     split_guard_test.cpp
+    start_joins_test.cpp
     survey_test.cpp
+    test_invocation_test.cpp
     LIBS muster_hooks muster_json)
 
 muster_test(hook_runner_tests dispatcher_test.cpp member_table_test.cpp secrets_test.cpp LIBS muster_hook_runner THREADED)

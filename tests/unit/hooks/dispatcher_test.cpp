@@ -429,6 +429,24 @@ TEST_CASE("Dispatcher: the list at start has the members that are not yet reache
     CHECK(lines_of(out) == std::vector<std::string>{"n1"});
 }
 
+TEST_CASE("Dispatcher: a start repeats the joins of live members only to a Serf handler") {
+    const bool is_serf = GENERATE(true, false);
+    const TempDir directory;
+    const std::string out = directory.path + "/out";
+    Spec spec = shell_hook("h", "member-join", "echo $SERF_EVENT $(cut -f1) >> " + out);
+    spec.serf = is_serf;
+    HookWorld world(directory.path, {spec});
+    world.dispatcher->stop_batching();
+    world.view["n1"] = {};
+    for (const Change& change : {Change{}, joined("n1"), Change{}}) {
+        world.publish(change);
+        world.rest();
+    }
+    CHECK(lines_of(out) == std::vector<std::string>(is_serf ? 2 : 1, "member-join n1"));
+    CHECK(world.status().waiting == 0);
+    CHECK(world.notes.empty());
+}
+
 TEST_CASE("Dispatcher: a timeout kills a hook's processes without blocking other hooks") {
     const TempDir directory;
     const std::string out = directory.path + "/out";
@@ -612,15 +630,18 @@ TEST_CASE("Dispatcher: a response is whole, or else too large for any packet") {
     CHECK(output_of_seq(30'000).size() > max_udp_size);
 }
 
-TEST_CASE("Dispatcher: a Serf handler that selects only departures gets no resync") {
+TEST_CASE("Dispatcher: only a hook that keeps a member list or selects gap gets a resync") {
     const auto [on, is_serf, is_resynced] = GENERATE(table<std::string, bool, bool>({
         {"member-failed", true, false},
         {"member-leave,member-failed,member-reap", true, false},
         {"member-failed,member-join", true, true},
         {"member-failed,gap", true, true},
-        {"member-failed,user:deploy", true, true},
-        {"member-failed,query:load", true, true},
-        {"member-failed", false, true},
+        {"member-failed,user:deploy", true, false},
+        {"member-failed,query:load", true, false},
+        {"member-failed", false, false},
+        {"member-failed,user:deploy", false, false},
+        {"member-failed,member-join", false, true},
+        {"member-failed,gap", false, true},
     }));
     CAPTURE(on, is_serf);
     const TempDir directory;
@@ -672,7 +693,7 @@ TEST_CASE("Dispatcher: a test run ignores the hook's filters") {
     world.until([&] { return end.has_value(); });
     REQUIRE(*end);
     CHECK((*end)->status == 4);
-    CHECK((*end)->output == "member-failed of self\n");
+    CHECK((*end)->output == "member-failed of test.invalid\n");
     CHECK(world.status().failed == 0);
     end.reset();
     world.dispatcher->test("x",

@@ -129,3 +129,16 @@ TEST_CASE("EventSet: accepts a prefix, any letter case and a trailing comma") {
         hooks::EventSet::parse("user:Deploy")->contains(history::Kind::UserEvent, "deploy"));
     CHECK_FALSE(hooks::EventSet::parse("node-*"));
 }
+
+TEST_CASE("EventSet: only a set that can keep a member list, or has gap, wants a resync") {
+    for (const char* const on : {"member-join", "member-update", "ring-changed", "start", "gap",
+                                 "*", "all", "member-failed,member-join", "user:deploy,gap"}) {
+        CAPTURE(on);
+        CHECK(parsed(on).wants_resync());
+    }
+    for (const char* const on : {"member-leave,member-failed,member-reap", "member-suspect", "user",
+                                 "query", "service-*", "leader-*", "member-failed,user:deploy"}) {
+        CAPTURE(on);
+        CHECK_FALSE(parsed(on).wants_resync());
+    }
+}

@@ -12,6 +12,7 @@
 #include "agent/features/history/unreached_members.h"
 #include "agent/features/hooks/net_change.h"
 #include "agent/features/hooks/scheduler.h"
+#include "agent/features/hooks/start_joins.h"
 #include "agent/storage/journal/journal_db.h"
 #include "tests/unit/hooks/support.h"
 
@@ -305,7 +306,12 @@ private:
             call.changes = net_changes(call.changes, filters_.at(start.spec->name));
         for (const Change& each : call.changes)
             REQUIRE((each.kind == start.kind || call.changes.size() == 1));
-        if (start.kind == Kind::Start || start.kind == Kind::Gap) {
+        if (start.kind == Kind::Start && gets_start_as_joins(*start.spec)) {
+            const Change started = call.changes.back();
+            call.changes = start_joins(started, db_->view_at({.seq = started.seq})->members, view_);
+            if (call.changes.empty())
+                return {};
+        } else if (start.kind == Kind::Start || start.kind == Kind::Gap) {
             history::PointInTime latest;
             latest.seq = newest_;
             call.members = history::with_recorded_members(view_, db_->view_at(latest)->members);
@@ -314,6 +320,8 @@ private:
     }
 
     void take_effect(const Run& run) {
+        if (run.invocation.environment.empty())  // a start without joins
+            return;
         if (run.start.spec->name == "hosts") {
             listed_.clear();
             for (const auto& [name, entry] : view_)
