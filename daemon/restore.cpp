@@ -18,9 +18,9 @@ constexpr std::int64_t ns_per_second = 1'000'000'000;
 
 constexpr char lost_on_any_host[] =
     R"(This host has lost its changes since then: history, hook deliveries, member data, run-time
-tags, drains, registered instances and gossip keys. Hooks are resynced, and deliveries that were
-pending run again with new keys. Shared settings are merged with those of the other members, and
-the later write or removal wins.
+tags, drains, registered instances and gossip keys. Hooks that keep a member list are resynced, and
+deliveries that were pending run again with new keys. Shared settings are merged with those of the
+other members, and the later write or removal wins.
 )";
 constexpr char lost_on_an_invited_host[] =
     R"(The agent uses the newest host list of the backup, the replaced files and the other members. If

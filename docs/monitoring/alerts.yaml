@@ -192,7 +192,7 @@ groups:
         annotations:
           summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} has {{ $value }} dead letters"
           description: "Events used up their retries."
-          action: "Run `muster hooks list --dead`, remove obsolete letters, fix the command, then run `muster hooks replay HOOK --all`."
+          action: "Run `muster hooks list --dead`, fix the command, run `muster hooks replay HOOK --all`, then remove the overtaken letters."
 
       - alert: MusterHookEventsLost
         expr: sum by (job, instance, hook) (increase(muster_hook_events_total{fate="lost"}[15m])) > 0
