@@ -1,6 +1,7 @@
 """Settings and surroundings that must not defeat the agent in silence."""
 import base64
 import contextlib
+import shutil
 import signal
 import sqlite3
 from pathlib import Path
@@ -8,6 +9,7 @@ from pathlib import Path
 from cases_readiness import start_under_manager
 from harness.cases import case
 from harness.enrolment import data_of, succeeds
+from harness.machine import Disk
 from harness.recorder import hook
 from harness.services import provide
 from harness.waiting import check, check_equal, wait_until
@@ -101,6 +103,21 @@ def hooks_run_after_a_restart_with_a_long_history_and_no_temporary_folder(run):
     wait_until(ran.exists, 30, lambda: f"the hook: {agent.cli('doctor').stdout}")
     check("SQLITE_TMPDIR" not in ran.read_text(), "the hook inherits the agent's folder")
     check_equal([path.name for path in data_of(agent).glob("etilqs*")], [], "temporary files that remain")
+
+
+@case(needs=("muster", "root"), budget=120)
+def hooks_run_after_a_restart_with_a_long_history_on_a_nearly_full_disk(run):
+    ran = Path(run.directory, "ran")
+    agent = run.cluster().add("muster", config=hook("alert", "member-failed", only="leader", shell=":")
+                              + hook("deploy", "user:deploy", shell=f"touch {ran}"))
+    run.closing(Disk(agent, "32m"))
+    succeeds(agent.start(), "kv", "put", "release", "v1")
+    wait_until(lambda: "kv-changed" in succeeds(agent, "history", "--json").stdout, 20, "the setting's change")
+    agent.terminate(signal.SIGUSR1)
+    repeat_last_setting(agent, 60_000)
+    (data_of(agent) / "filler").write_bytes(bytes(shutil.disk_usage(data_of(agent)).free - 600 * 1024))
+    succeeds(agent.start(), "event", "deploy")
+    wait_until(ran.exists, 30, lambda: f"the hook: {agent.cli('doctor').stdout}")
 
 
 @case(needs="muster")

@@ -63,6 +63,10 @@ std::optional<RowsRead> read_changes(store::Database& db, const ChangeFilter& fi
 // Appends the given changes to `out`, including held ones. REQUIRES: `seqs` is sorted.
 bool read_by_seq(store::Database& db, const std::vector<std::uint64_t>& seqs,
                  std::vector<history::Change>& out);
+// Reads rows that have a change's number and then `key_columns` more columns. Returns the highest
+// number for each key, in ascending order, or nullopt on failure. GROUP BY would sort all the rows
+// in memory, but this needs room only for the keys.
+std::optional<std::vector<std::uint64_t>> last_of_groups(store::Statement& rows, int key_columns);
 // Returns the last change at or before `wall_ns`, or oldest - 1 if there is none. The binary search
 // assumes that wall times never decrease.
 std::uint64_t last_seq_at(store::Database& db, const history::Extent& retained,

@@ -24,19 +24,16 @@ bool LetterReader::read(std::uint64_t seq, std::optional<Letter>& out) {
 
     // Of the changes that neither a filter nor the rules can tell apart, only the last one matters.
     std::string sql =
-        "SELECT max(seq) FROM (SELECT * FROM changes UNION ALL SELECT * FROM held)"
-        " WHERE (?1 >> kind) & 1";
+        "SELECT seq, kind, ip, port, tags, tags_before, tags_before IS NULL, payload"
+        " FROM (SELECT * FROM changes UNION ALL SELECT * FROM held) WHERE (?1 >> kind) & 1";
     sql += related.has_same_subject ? " AND subject = ?2" : "";
-    sql += " GROUP BY kind, ip, port, tags, tags_before";
-    sql += history::is_service_event(letter.kind) ? ", payload ORDER BY 1" : " ORDER BY 1";
     store::Statement row(db_.get(), sql.c_str());
     row.bind(1, to_column(related.kinds));
     if (related.has_same_subject)
         row.bind(2, letter.subject);
-    std::vector<std::uint64_t> seqs;
-    while (row.step())
-        seqs.push_back(from_column(row.number(0)));
-    return !row.failed() && read_by_seq(db_, seqs, entry->second);
+    // Only a service event's payload, the last column, counts.
+    const auto seqs = last_of_groups(row, history::is_service_event(letter.kind) ? 7 : 6);
+    return seqs && read_by_seq(db_, *seqs, entry->second);
 }
 
 }  // namespace muster::journal

@@ -41,8 +41,8 @@ private:
 // directory need not exist.
 Result<void> check_files(const std::string& directory);
 
-// Makes SQLite keep the temporary files of large sorts in `directory`, because the host may have no
-// other writable one. SQLite unlinks each file as soon as it is open.
+// Makes SQLite keep the temporary file of a VACUUM in `directory`, because the host may have no
+// other writable one. SQLite unlinks the file as soon as it is open.
 // REQUIRES: no database of this process is open.
 void keep_temporary_files_in(const std::string& directory);
 

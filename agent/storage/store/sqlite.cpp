@@ -184,8 +184,8 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
         return fault();
     if (mode == Mode::Read)
         sqlite3_db_config(opened, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
-    // A database in memory is small, and its agent has no directory for temporary files.
-    if (path == ":memory:" && !run("PRAGMA temp_store = MEMORY"))
+    // A sort or a statement's undo log must not fail because a disk is nearly full.
+    if (!run("PRAGMA temp_store = MEMORY"))
         return fault();
     // In this mode the log's index is in memory instead of a shared file.
     if (!run("PRAGMA locking_mode = EXCLUSIVE"))
