@@ -1,6 +1,5 @@
-"""`muster enrol` warns about a used data directory, and its advice keeps the leader's hooks running."""
-import shutil
-
+"""A host that is enrolled with a used data directory: the warning of `muster enrol`, and the leader's hooks."""
+from cases_backup import back_up, restore
 from harness.cases import case
 from harness.enrolment import Admin, data_of, form_enrolled, identity_of, succeeds
 from harness.recorder import Recorder, hook
@@ -20,7 +19,7 @@ def warns(admin, via, host, *arguments):
 
 
 @case(budget=120, needs="muster")
-def a_used_host_that_follows_the_warning_lets_the_leader_hook_run_for_identical_events(run):
+def a_used_host_that_keeps_its_data_lets_the_leader_hook_run_for_identical_events(run):
     cluster, recorder = run.cluster(), Recorder(run.directory)
     config = hook("deploy", "user:deploy", only="leader", run=recorder.words)
     first, host = (cluster.add("muster", data=True, config=config) for _ in range(2))
@@ -35,13 +34,37 @@ def a_used_host_that_follows_the_warning_lets_the_leader_hook_run_for_identical_
     admin = form_enrolled([first])
     check(warns(admin, first, host), "the warning for a running agent")
     host.terminate()
-    shutil.rmtree(data_of(host))
+    # The host must also forget the events in all later runs.
+    backup = back_up(host.start())
+    host.terminate()
+    check_equal(restore(host, backup).returncode, 0, "the restore")
     host.start()
     for agent in (first, host):
         succeeds(agent, "wait", "--members=2", "--timeout=60s")
     for calls in (3, 4):
         deploy(first, calls)
     check_equal([call["MUSTER_USER_LTIME"] for call in recorder.calls()], [b"1", b"2"] * 2, "the calls")
+
+
+@case(budget=120, needs="muster")
+def a_new_admin_key_repeats_no_event_for_the_leader_hook(run):
+    cluster, recorder = run.cluster(), Recorder(run.directory)
+    config = hook("deploy", "user:deploy", only="leader", run=recorder.words)
+    first, host = agents = [cluster.add("muster", data=True, config=config) for _ in range(2)]
+    form_enrolled(agents)
+
+    def deploy(payload):
+        succeeds(first, "event", "deploy", payload)
+        wait_until(lambda: any(payload.encode() in call.input for call in recorder.calls()), 60, f"the call {payload}")
+
+    deploy("before")
+    admin = Admin(first, "--force")
+    succeeds(restart(first), "wait", "--members=2", "--timeout=60s")
+    succeeds(host, "wait", f"--member={first.name}=alive", "--timeout=60s")
+    admin.enrol(first, host, "--force")
+    succeeds(restart(host), "wait", "--members=2", "--timeout=60s")
+    deploy("after")
+    check_equal([call["MUSTER_USER_LTIME"] for call in recorder.calls()], [b"1", b"2"], "the calls")
 
 
 @case(budget=120, needs="muster")

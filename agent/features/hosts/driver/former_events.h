@@ -16,6 +16,10 @@ namespace muster {
 // Returns a value that identifies the key in a snapshot, and does not reveal it.
 Bytes former_events_fingerprint(const swim::Key& key);
 
+// Returns true if the node starts with a new identity, and its last run was not in touch with a
+// host that has invited it. The user events of that run may then be from outside the cluster.
+bool may_have_changed_cluster(const NodeConfig& config);
+
 class FormerEvents {
 public:
     // `has_list` is true if the stored host list opens with the identity.
