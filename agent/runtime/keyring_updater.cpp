@@ -2,13 +2,14 @@
 
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <cstdint>
 #include <deque>
 #include <optional>
 #include <system_error>
-#include <thread>
 
 #include "agent/core/cluster/queries/key_change.h"
 #include "agent/platform/os/locked_memory.h"
+#include "agent/platform/os/worker_thread.h"
 #include "agent/storage/store/keyring_file.h"
 
 namespace muster {
@@ -48,8 +49,8 @@ struct KeyringUpdater::State : std::enable_shared_from_this<State> {
     swim::Keyring ring;
     std::string file;
     std::string data_dir;
-    std::deque<Job> jobs;  // the front job is in progress
-    std::thread writer;
+    std::deque<Job> jobs;                      // the front job is in progress
+    std::unique_ptr<os::WorkerThread> writer;  // exists during a write
     bool closed = false;
     bool locked = true;
 };
@@ -92,27 +93,32 @@ void KeyringUpdater::State::begin_next() {
 
 void KeyringUpdater::State::write(const swim::Keyring& updated,
                                   const cluster::KeyResult& response) {
-    const auto work = [self = shared_from_this(), updated, response, changed = updated != ring,
-                       removed = key_to_purge()] {
-        const Result<void> result =
-            changed ? store::save_keyring(self->file, updated) : Result<void>();
-        cluster::KeyResult reply = response;
+    // The job must not use this object, because a disk that hangs makes it outlive the agent.
+    const auto reply = std::make_shared<cluster::KeyResult>(response);
+    const auto job = [path = file, directory = data_dir, updated, reply, changed = updated != ring,
+                      removed = key_to_purge()] {
+        Result<void> result = changed ? store::save_keyring(path, updated) : Result<void>();
         if (result && removed) {
-            if (auto purged = store::purge_key(self->data_dir, *removed, updated); !purged)
-                reply.message = "the key may remain in an unused file: " + purged.error().text;
+            if (auto purged = store::purge_key(directory, *removed, updated); !purged)
+                reply->message = "the key may remain in an unused file: " + purged.error().text;
         }
-        asio::post(self->loop, [self, updated, reply, result] {
+        return result;
+    };
+    const auto post_result = [this, updated, reply](std::uint64_t, const Result<void>& result) {
+        asio::post(loop, [self = shared_from_this(), updated, reply, result] {
             if (self->closed)
                 return;
-            self->writer.join();
-            self->on_written(updated, reply, result);
+            self->writer.reset();
+            self->on_written(updated, *reply, result);
         });
     };
     try {
-        writer = std::thread(work);
+        writer = std::make_unique<os::WorkerThread>(1, post_result);
     } catch (const std::system_error& error) {
-        on_written(updated, response, Error{std::string("cannot start a thread: ") + error.what()});
+        return on_written(updated, response,
+                          Error{std::string("cannot start a thread: ") + error.what()});
     }
+    (void)writer->submit(0, job);  // its queue is empty
 }
 
 void KeyringUpdater::State::on_written(const swim::Keyring& updated,
@@ -144,8 +150,7 @@ KeyringUpdater::KeyringUpdater(asio::io_context& loop, swim::Seal& seal, swim::K
 
 KeyringUpdater::~KeyringUpdater() {
     state_->closed = true;
-    if (state_->writer.joinable())
-        state_->writer.join();
+    state_->writer.reset();
 }
 
 void KeyringUpdater::perform(const cluster::KeyRequest& request, Done done) {

@@ -27,7 +27,8 @@ public:
     // REQUIRES: `loop` and `seal` outlive this object.
     KeyringUpdater(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring, std::string file,
                    std::string data_dir = {});
-    // Waits for a write in progress. The callbacks of that request and of queued ones are not run.
+    // Waits up to a second for a write in progress. The callbacks of that request and of queued
+    // ones are not run.
     ~KeyringUpdater();
 
     // Queues a request. `done` is called once, on the event loop, and never from within this call.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "agent/storage/store/background_close.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/state_db.h"
 #include "agent/storage/store/stored_files.h"
@@ -17,7 +18,7 @@ constexpr std::size_t max_snapshot_writes = 4;
 
 Store::Store(DataDir directory, std::unique_ptr<StateDb> state, Done done)
     : directory_(std::make_shared<DataDir>(std::move(directory))),
-      state_(std::move(state)),
+      state_(with_background_close<StateDb>(std::move(state))),
       worker_(max_snapshot_writes, [state = state_, report = std::move(done)](
                                        std::uint64_t ticket, const Result<void>& result) {
           report(ticket, result, state->take_loss());
