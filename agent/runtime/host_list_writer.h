@@ -5,8 +5,10 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "agent/features/hosts/host_list.h"
 #include "agent/platform/os/worker_thread.h"
 #include "agent/runtime/node_driver.h"
 
@@ -27,15 +29,16 @@ public:
     // Waits briefly for the last write.
     void finish();
 
-    bool has_file() const;
-    // Fails if the file has been overwritten or damaged. Reads the file.
-    Result<void> check_file() const;
+    // Returns what open() has restored from the spare copy, or an empty string.
+    const std::string& repair() const { return repair_; }
     // Returns what open() found to be lost, or an empty string.
     const std::string& loss() const { return loss_; }
     // Returns why writes are failing, or an empty string if they succeed.
     const std::string& last_error() const { return last_error_; }
 
 private:
+    bool has_file() const;
+    void restore(const hosts::List& spare, BytesView content);
     void set_aside(BytesView content);
     void on_written(const Result<void>& result);
 
@@ -44,6 +47,7 @@ private:
     std::string directory_;
     std::string keyring_file_;
     std::optional<hosts::Identity> identity_;
+    std::string repair_;
     std::string loss_;
     std::string last_error_;
     Bytes digest_;  // of the list that is being written

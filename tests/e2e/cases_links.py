@@ -119,8 +119,9 @@ def init_follows_no_link_that_appears_while_it_runs(run):
 @case(needs=("root", "muster"))
 def a_restore_and_an_agent_of_root_refuse_the_link_of_another_user(run):
     agent, backup = stopped_host(run)
-    for name in ("lock", "hosts", "hosts.replaced", "keyring", "keyring-0123abcd", "state.db", "journal.db-wal",
-                 "journal.db-seq", "election.state", "data-loss", "encrypted", "kv.former-1900000000"):
+    for name in ("lock", "hosts", "hosts.replaced", "hosts.spare", "keyring", "keyring-0123abcd", "state.db",
+                 "journal.db-wal", "journal.db-seq", "election.state", "data-loss", "encrypted",
+                 "kv.former-1900000000"):
         path, aside = data_of(agent) / name, Path(run.directory, "aside")
         if path.exists():
             path.rename(aside)

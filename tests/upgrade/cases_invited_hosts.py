@@ -106,6 +106,38 @@ def an_invited_host_is_downgraded_with_only_its_own_data_directory(run: Run, pre
         cluster.write(agent, step, "yes")
 
 
+@case_for_each_release(budget=120)
+def an_eviction_during_a_downgrade_reaches_the_spare_host_list(run: Run, previous: Programs) -> None:
+    cluster = InvitedCluster(run, TODAY, TODAY)
+    agent, evicted = cluster.agents
+    agent.terminate(signal.SIGUSR1)
+    use(agent, previous).start()
+    cluster.wait_for_agreement(key_changes=0)
+    cluster.admin.run(agent, "evict", evicted.name)
+    cluster.agents.remove(evicted)
+    for is_overwritten in False, True:
+        agent.terminate(signal.SIGUSR1)
+        if is_overwritten:
+            (data_of(agent) / "hosts").write_text("a hook's output")
+        use(agent, TODAY).start()
+        cluster.wait_for_agreement(key_changes=1)
+
+
+@case_for_each_release(budget=120)
+def a_host_that_was_enrolled_with_its_history_is_downgraded_and_upgraded(run: Run, previous: Programs) -> None:
+    cluster = InvitedCluster(run, TODAY)
+    host = run.cluster().add("muster", "used", data=True, profile="lan").start()
+    succeeds(host, "event", "while-alone")
+    host.terminate()
+    cluster.agents.append(cluster.admin.enrol(cluster.agents[0], host, "--force"))
+    for programs in TODAY, previous, TODAY:
+        succeeds(use(host, programs).start(), "wait", "--members=2", f"--timeout={TIMEOUT}s")
+        cluster.wait_for_agreement(key_changes=0)
+        check("while-alone" in succeeds(host, "history").stdout, "the history")
+        host.terminate(signal.SIGUSR1)
+    check(not (data_of(host) / "data-loss").exists(), "the host reports lost data")
+
+
 @case_for_each_release(budget=90)
 def invited_hosts_of_both_versions_run_each_others_commands(run: Run, previous: Programs) -> None:
     old, new = InvitedCluster(run, previous, TODAY).agents

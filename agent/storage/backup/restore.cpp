@@ -231,6 +231,11 @@ Result<Restored> restore(Archive archive, const std::string& directory, std::uin
     for (const char* name : {store::files::replaced_hosts, store::files::hosts})
         if (Result<Bytes> list = os::read_file(locked->file(name), max_archive_size))
             archive.files.try_emplace(store::files::replaced_hosts, *std::move(list));
+    // If a hook has overwritten the list, only its spare copy has them.
+    if (Result<Bytes> list =
+            os::read_file(locked->file(store::files::spare_hosts), max_archive_size)) {
+        archive.files[store::files::spare_hosts] = *std::move(list);
+    }
     const Result<std::string> staging = make_subdirectory(directory, "staging");
     if (!staging)
         return staging.error();

@@ -20,6 +20,8 @@ inline constexpr char settings[] = "kv";
 inline constexpr char hosts[] = "hosts";
 // The host list that a restore has replaced. The next start uses it if it is the newer one.
 inline constexpr char replaced_hosts[] = "hosts.replaced";
+// A copy of the host list, because a hook may write a file named `hosts`.
+inline constexpr char spare_hosts[] = "hosts.spare";
 inline constexpr char losses[] = "data-loss";
 inline constexpr char lock[] = "lock";
 // Follows the name of a file that was set aside because its owner has changed.
