@@ -32,9 +32,9 @@ add_subdirectory(sim)
 add_library(muster_agent STATIC
     agent.cpp
     controllers/backup_controller.cpp
-    controllers/config_file_checker.cpp
     controllers/config_reloader.cpp
     controllers/data_controller.cpp
+    controllers/file_checker.cpp
     controllers/history_controller.cpp
     controllers/host_controller.cpp
     controllers/kv_controller.cpp
@@ -57,6 +57,7 @@ add_library(muster_agent STATIC
     runtime/discovery.cpp
     runtime/event_loop.cpp
     runtime/event_recorder.cpp
+    runtime/file_worker.cpp
     runtime/gossip_transport.cpp
     runtime/health_monitor.cpp
     runtime/heap_trimmer.cpp

@@ -71,9 +71,9 @@ struct AgentConfig {
     std::vector<hooks::Spec> hooks;
     std::vector<services::Spec> services;
     std::vector<api::ConfigEntry> entries;  // the configuration as `muster config` shows it
-    // Reads the configuration again. Null if it cannot be reloaded.
-    std::function<Result<ReloadedConfig>()> reload;
-    CompareConfigFiles compare_files;  // null if no file can be read again
+    ReadConfig reload;                      // null if the configuration cannot be reloaded
+    std::function<void()> on_reloaded;  // runs on the event loop when a reload ends; may be null
+    CompareConfigFiles compare_files;   // null if no file can be read again
 };
 
 class Agent {
@@ -98,7 +98,7 @@ public:
     void stop_for_restart();
     // Makes run() return at once. Peers detect this as a failure.
     void stop(int exit_code);
-    // Reloads the configuration and logs the outcome.
+    // Begins to reload the configuration. The outcome is logged.
     void reload();
 
     // The following methods require a started agent.

@@ -16,7 +16,7 @@ namespace muster {
 
 // What `muster doctor` says about the configuration files.
 struct ConfigFileNotes {
-    std::vector<std::string> unapplied = {};  // they differ from those loaded, or that is unknown
+    std::vector<std::string> unapplied = {};  // they differ from those loaded, or cannot be read
     std::vector<std::string> skipped = {};
     std::vector<std::string> exposed = {};  // they have a secret, and other users can read them
 };
@@ -38,6 +38,10 @@ struct ReloadedConfig {
     bool enables_extra_instances = false;  // the running agent has them off
     bool enables_voter = false;            // the running agent was not configured to vote
     bool extra_instances = false;
+    std::vector<std::string> log_warnings = {};
 };
+
+// Reads the configuration again. Like CompareConfigFiles, it blocks and must own all its data.
+using ReadConfig = std::function<Result<ReloadedConfig>()>;
 
 }  // namespace muster

@@ -9,6 +9,7 @@
 
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/config_reloader.h"
+#include "agent/controllers/file_checker.h"
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/status_source.h"
 #include "agent/features/diagnostics/doctor.h"
@@ -43,7 +44,7 @@ public:
         const Log& log;
         const std::string& version;
         const std::string& api_path;
-        const std::string& keyring_file;
+        const FileChecker& files;
         bool allows_unencrypted;
         const store::LossLog& losses;
         const api::ServerConfig& api_config;

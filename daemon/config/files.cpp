@@ -1,14 +1,17 @@
 #include "daemon/config/files.h"
 
 #include <dirent.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <string_view>
 #include <system_error>
+
+#include "agent/platform/os/descriptor.h"
 
 namespace muster {
 
@@ -92,23 +95,24 @@ std::string conf_d_directory(const std::string& path) {
     return (slash == std::string::npos ? "" : path.substr(0, slash + 1)) + "conf.d";
 }
 
+// Avoids stdio, because exit() can wait for the lock of a stream whose read hangs.
 Result<std::string> read_whole_file(const std::string& path) {
-    const auto close = [](std::FILE* file) { return file == stdin ? 0 : std::fclose(file); };
-    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
-        path == standard_input ? stdin : std::fopen(path.c_str(), "re"), close);
-    if (!file)
-        return cannot_read(path);
+    const os::Descriptor file(path == standard_input ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                                                     : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     std::string text;
     char buffer[4096];
-    // At a terminal, another read after the end would wait for a second Ctrl-D.
-    while (std::feof(file.get()) == 0 && std::ferror(file.get()) == 0) {
-        text.append(buffer, std::fread(buffer, 1, sizeof buffer, file.get()));
+    while (file) {
+        const ssize_t count = ::read(file.get(), buffer, sizeof buffer);
+        if (count == 0)
+            return text;
+        if (count > 0)
+            text.append(buffer, static_cast<std::size_t>(count));
+        else if (errno != EINTR)
+            break;
         if (text.size() > max_config_file_size)
             return Error{path + " exceeds the 1 MiB limit for configuration files"};
     }
-    if (std::ferror(file.get()) != 0)
-        return cannot_read(path);
-    return text;
+    return cannot_read(path);
 }
 
 std::optional<Result<std::vector<std::string>>> json_files_in(const std::string& path) {

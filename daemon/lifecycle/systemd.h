@@ -23,7 +23,7 @@ public:
 
     // Starts periodic reports, which run within Agent::run(). REQUIRES: `agent` has been started.
     void start(Agent& agent);
-    // Reports a reload. REQUIRES: the reload finishes within this loop iteration.
+    // Reports a reload. Call it in the loop iteration in which the reload ends.
     void reloading();
     // Reports that the agent will exit within `timeout`, plus a short grace period for hooks.
     void stopping(Duration timeout);

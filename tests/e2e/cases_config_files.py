@@ -135,13 +135,13 @@ def config_files_on_a_stalled_disk_do_not_hang_doctor_or_the_exit(run: Run) -> N
     stalled = conf_d(agent) / "stalled.toml"
     os.mkfifo(stalled)  # Opening it blocks until it has a writer.
     for _ in range(3):
-        check_note(agent, "cannot tell whether")
+        check("cannot check its files" in succeeds(agent, "doctor", code=4).stdout, "the finding")
     writer = os.open(stalled, os.O_RDWR)
     stalled.unlink()
     os.close(writer)
-    wait_until(lambda: not notes(agent), 20, "the end of the note")
+    wait_until(lambda: agent.cli("doctor").returncode == 0, 20, "the end of the finding")
     os.mkfifo(stalled)
-    check_note(agent, "cannot tell whether")
+    succeeds(agent, "doctor", code=4)
     check_equal(agent.terminate(), 0, "the exit code")
 
 
@@ -152,11 +152,11 @@ def config_files_of_another_member_reach_doctor_all(run: Run) -> None:
     second = cluster.add("muster", config="").start(first)
     cluster.converge()
 
-    def report() -> str:
-        return succeeds(first, "doctor", "--all").stdout
+    def report(code: int = 0) -> str:
+        return succeeds(first, "doctor", "--all", code=code).stdout
 
     check_equal(report().count("configuration"), 0, "the notes before the edit")
     Path(second.config).write_text(TAG)
     check_equal(report().count(f"{second.config} was edited"), 1, "the notes after the edit")
     os.mkfifo(conf_d(second) / "stalled.toml")
-    check_equal(report().count("cannot tell whether"), 1, "the notes about a stalled disk")
+    check_equal(report(code=4).count("cannot check its files"), 1, "the findings about a stalled disk")

@@ -1,5 +1,6 @@
 """What a stop, a new label, a new name, another cluster and damage do to each stored file."""
 import json
+import os
 import shutil
 import signal
 import time
@@ -72,10 +73,11 @@ def move(cluster, admin, agent):
     agent.terminate()
 
 
-def damage(name):
+def damage(*names):
     def event(cluster, admin, agent):
         agent.terminate()
-        (data_of(agent) / name).write_bytes(b"damage" * 2000)
+        for name in names:
+            (data_of(agent) / name).write_bytes(b"damage" * 2000)
         agent.start().terminate()   # the report must survive a restart
     return event
 
@@ -91,7 +93,9 @@ POLICY = {
     "damage_to_member_data": (damage("member-data"), {"member-data"}, "member-data"),
     "damage_to_election_state": (damage("election.state"), {"election.state"}, "election.state"),
     "damage_to_kv": (damage("kv"), {"kv"}, "lost the shared settings"),
-    "damage_to_hosts": (damage("hosts"), {"hosts"}, "no host list"),
+    "damage_to_hosts": (damage("hosts"), set(), ""),
+    "damage_to_the_spare_hosts": (damage("hosts.spare"), set(), ""),
+    "damage_to_both_host_lists": (damage("hosts", "hosts.spare"), {"hosts"}, "no host list"),
 }
 
 
@@ -209,6 +213,7 @@ def a_damaged_file_that_cannot_be_copied_is_reported(run: Run) -> None:
     _, agent = fill(run.cluster())
     agent.terminate()
     copies = {"election.state": "election.state.damaged", "hosts": "hosts.former"}
+    (data_of(agent) / "hosts.spare").unlink()
     now = int(time.time())
     for name, copy in copies.items():
         (data_of(agent) / name).write_bytes(b"damage" * 2000)
@@ -233,6 +238,7 @@ def check_changed_host_list(run: Run, contents_of) -> None:
     _, agent = fill(run.cluster())
     path = data_of(agent) / "hosts"
     check(str(path) not in findings(agent), findings(agent))
+    (data_of(agent) / "hosts.spare").unlink()
     for content in contents_of(path.read_bytes()):
         path.write_bytes(content)
         check(all(text in findings(agent) for text in (str(path), "subdirectory", "muster backup")), findings(agent))
@@ -245,3 +251,99 @@ def check_changed_host_list(run: Run, contents_of) -> None:
     agent.terminate()
     check_equal(restore(agent, backup).returncode, 0, "the restore")
     check(IS_IN_USE["hosts"](agent.start()) and str(path) not in findings(agent), findings(agent))
+
+
+PEERS = b"n1 10.0.0.1 alive\n"
+
+
+def listed(agent) -> set[str]:
+    return {host["name"] for host in agent.json("hosts")["hosts"]} - {agent.name}
+
+
+def host_that_has_invited(run: Run, *names: str):
+    agent = run.cluster().add("muster", data=True, rpc=False)
+    admin = form_enrolled([agent])
+    for name in names:
+        admin.invite(agent, name)
+    return admin, agent
+
+
+@case(budget=120, needs="muster")
+def the_spare_host_list_replaces_an_overwritten_or_deleted_one(run: Run) -> None:
+    admin, agent = host_that_has_invited(run, "kept", "evicted")
+    admin.run(agent, "evict", "evicted", "--yes", code=3)  # The absent host cannot confirm the new key.
+    path = data_of(agent) / "hosts"
+    intact = path.read_bytes()
+    for content in PEERS, intact + PEERS, b"", None:
+        if content is None:
+            path.unlink()
+        else:
+            path.write_bytes(content)
+            check("only its spare copy" in findings(agent), findings(agent))
+        agent.terminate()
+        check_equal((listed(agent.start()), path.read_bytes()), ({"kept"}, intact), "the list")
+        check(all(text not in findings(agent) for text in ("lost", "host list")), findings(agent))
+    agent.wait_for_log("subdirectory", "its spare copy is used")
+    admin.invite(agent, "later")
+
+
+@case(budget=90, needs="muster")
+def an_outdated_spare_host_list_does_not_undo_an_eviction(run: Run) -> None:
+    admin, agent = host_that_has_invited(run, "evicted")
+    path, spare = data_of(agent) / "hosts", data_of(agent) / "hosts.spare"
+    outdated = spare.read_bytes()
+    admin.run(agent, "evict", "evicted", "--yes")
+    agent.terminate()
+    spare.write_bytes(outdated)  # as after an eviction under 0.6.0
+    check_equal((listed(agent.start()), spare.read_bytes()), (set(), path.read_bytes()), "the lists after a start")
+    agent.terminate()
+    spare.write_bytes(outdated)
+    path.write_bytes(PEERS)
+    check("no host list" in findings(agent.start()), findings(agent))
+
+
+@case(budget=90, needs="muster")
+def the_spare_host_list_keeps_an_eviction_through_a_restore(run: Run) -> None:
+    admin, agent = host_that_has_invited(run, "kept", "evicted")
+    backup = back_up(agent)
+    admin.run(agent, "evict", "evicted", "--yes", code=3)
+    agent.terminate()
+    (data_of(agent) / "hosts").write_bytes(PEERS)
+    check_equal(restore(agent, backup).returncode, 0, "the restore")
+    check_equal(listed(agent.start()), {"kept"}, "the hosts")
+
+
+@case(budget=90, needs="muster")
+def the_spare_host_list_does_not_undo_a_move_to_another_cluster(run: Run) -> None:
+    cluster = run.cluster()
+    agent, other = (cluster.add("muster", data=True, rpc=False) for _ in range(2))
+    form_enrolled([agent]).invite(agent, "former")
+    form_enrolled([other]).enrol(other, agent, "--force")
+    for is_alone in False, True:
+        agent.terminate()
+        (data_of(agent) / "hosts").write_bytes(PEERS)
+        if is_alone:
+            other.terminate()
+        agent.start()
+        wait_until(lambda: listed(agent) == {other.name}, 30, lambda: f"the new list, but {listed(agent)}")
+
+
+@case(budget=120, needs="muster")
+def doctor_reports_a_deleted_keyring_only_if_the_next_start_needs_it(run: Run) -> None:
+    cluster = run.cluster()
+    shared, invited = (cluster.add("muster", data=True, rpc=False) for _ in range(2))
+    configured = cluster.add("muster", data=True, rpc=False, config=f'encrypt_key = "{"A" * 43}="\n')
+    os.chmod(configured.config, 0o600)
+    check("keyring" not in findings(configured.start()), "a finding before the first rotation")
+    succeeds(configured, "keys", "rotate")
+    data_of(shared).mkdir()
+    succeeds(shared, "keygen", f"--keyring={data_of(shared)}/keyring")
+    shared.start()
+    form_enrolled([invited]).run(invited, "keys", "rotate")
+    for agent in shared, configured, invited:
+        check("keyring" not in findings(agent), findings(agent))
+        (path,) = data_of(agent).glob("keyring*")
+        path.unlink()
+        check_equal(str(path) in findings(agent), agent is not invited, f"the finding of {agent}")
+    invited.terminate()
+    invited.start()

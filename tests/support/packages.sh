@@ -16,7 +16,7 @@ package_sets+=(
     [python]="flake8 mypy"
     [harness]="curl procps util-linux"
     [faults]="iproute2 nftables"
-    [e2e]="golang-go jq nodejs openssl tmux tzdata python3-jsonschema python3-yaml"
+    [e2e]="golang-go jq nodejs openssl strace tmux tzdata python3-jsonschema python3-yaml"
     [monitoring]="python3-yaml"
     [proxies]="libpcre2-8-0 libssl3t64|libssl3 liblua5.3-0 liblua5.4-0 libjemalloc2
                libopentracing-c-wrapper0t64|libopentracing-c-wrapper0"

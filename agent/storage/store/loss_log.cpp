@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
 #include <sstream>
 #include <utility>
@@ -53,28 +54,30 @@ void LossLog::open(const std::string& directory) {
             add(line);
     if (entries_.empty())
         add("an earlier run lost data but could not save the details (see its log)");
+    progress_->saved = last_;
 }
 
 void LossLog::add(std::string text) {
     if (entries_.size() == max_entries)
         entries_.erase(entries_.begin());
     entries_.push_back(std::move(text));
+    ++last_;
 }
 
 void LossLog::record(const std::string& text) {
-    entries_ = entries();
     add(text);
     if (!worker_) {
         worker_ = std::make_unique<os::WorkerThread>(max_entries,
                                                      [](std::uint64_t, const Result<void>&) {});
     }
-    ++*unsaved_;
     // If the queue is full, the loss stays unsaved.
-    (void)worker_->submit(0, [path = path_, text, unsaved = unsaved_] {
-        if (append_loss(path, text))
-            --*unsaved;
-        return Result<void>();
-    });
+    (void)worker_->submit(
+        0, [path = path_, text, number = last_, progress = progress_, check = removal_check()] {
+            check();  // the write would hide a removal
+            if (append_loss(path, text))
+                progress->saved = number;
+            return Result<void>();
+        });
 }
 
 void LossLog::flush() {
@@ -82,10 +85,18 @@ void LossLog::flush() {
         (void)worker_->flush(loss_flush_timeout);
 }
 
+std::function<void()> LossLog::removal_check() const {
+    return [path = path_, progress = progress_] {
+        if (const std::size_t saved = progress->saved;
+            saved > progress->acknowledged && !may_exist(path)) {
+            progress->acknowledged = saved;
+        }
+    };
+}
+
 std::vector<std::string> LossLog::entries() const {
-    if (entries_.empty() || (*unsaved_ == 0 && !may_exist(path_)))
-        return {};
-    return entries_;
+    const std::size_t count = std::min(entries_.size(), last_ - progress_->acknowledged);
+    return {entries_.end() - static_cast<std::ptrdiff_t>(count), entries_.end()};
 }
 
 }  // namespace muster::store

@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -33,20 +34,27 @@ public:
     // Waits for the pending writes, with a timeout.
     void flush();
 
-    // Returns the unacknowledged losses, oldest first. Touches the disk only if there were any, to
-    // check that the file still exists.
+    // Returns a function for any thread, which notices that the file has been removed. It blocks on
+    // the disk only if there are losses, and may outlive this object.
+    std::function<void()> removal_check() const;
+    // Returns the losses that were unacknowledged at the last such check, oldest first.
     std::vector<std::string> entries() const;
     const std::string& path() const { return path_; }
 
 private:
+    // Losses are numbered from 1. Removing the file acknowledges those up to the last saved one.
+    struct Progress {
+        std::atomic<std::size_t> saved = 0;
+        std::atomic<std::size_t> acknowledged = 0;
+    };
+
     void add(std::string text);
 
     std::string path_;
     std::vector<std::string> entries_;
-    // The number of losses whose write is pending or has failed. A missing file is an
-    // acknowledgement only if this is 0. Shared, so that a stalled write keeps it alive.
-    std::shared_ptr<std::atomic<std::size_t>> unsaved_ =
-        std::make_shared<std::atomic<std::size_t>>(0);
+    std::size_t last_ = 0;  // the number of the last entry
+    // Shared, so that a stalled thread keeps it alive.
+    std::shared_ptr<Progress> progress_ = std::make_shared<Progress>();
     std::unique_ptr<os::WorkerThread> worker_;
 };
 

@@ -433,9 +433,11 @@ TEST_CASE("Agent: a reload with an invalid hook does not change the tags") {
     };
     f.start();
     f.run([&] {
-        f.agent->reload();
-        CHECK(f.agent->backend().members.tags() == cluster::Tags{{"role", "web"}});
-        f.agent->stop(0);
+        f.agent->backend().config.reload([&](const Result<api::ReloadReply>& reloaded) {
+            CHECK_FALSE(reloaded);
+            CHECK(f.agent->backend().members.tags() == cluster::Tags{{"role", "web"}});
+            f.agent->stop(0);
+        });
     });
     CHECK(f.logged("member: "));
 }

@@ -348,9 +348,9 @@ void FakeHooks::test_hook(const std::string& hook,
     done(tested);
 }
 
-Result<ReloadReply> FakeHooks::reload() {
+void FakeHooks::reload(ReloadDone done) {
     calls.emplace_back("reload");
-    return reloaded;
+    done(reloaded);
 }
 
 const std::vector<ConfigEntry>& FakeHooks::configuration() const {

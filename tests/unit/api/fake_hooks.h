@@ -45,7 +45,7 @@ public:
     void drop_delivery(const std::string& hook, std::uint64_t seq) override;
     void test_hook(const std::string& hook,
                    std::function<void(const Result<hooks::HookTest>&)> done) override;
-    Result<ReloadReply> reload() override;
+    void reload(ReloadDone done) override;
     void check_files(NotesDone done) override { done({}); }
     const std::vector<ConfigEntry>& configuration() const override;
 };

@@ -130,9 +130,16 @@ TEST_CASE("LossLog: losses survive restarts until the file is removed") {
     log.flush();
     CHECK(log.entries() == std::vector<std::string>{"first", "second"});
     std::filesystem::remove(log.path());
+    CHECK(log.entries().size() == 2);
+    log.removal_check()();
     CHECK(log.entries().empty());
     log.record("third");
-    CHECK(log.entries() == std::vector<std::string>{"third"});
+    log.flush();
+    std::filesystem::remove(log.path());
+    log.record("fourth");  // before any check has noticed the removal
+    log.flush();
+    log.removal_check()();
+    CHECK(log.entries() == std::vector<std::string>{"fourth"});
     for (std::size_t i = 0; i < LossLog::max_entries; ++i) {
         log.flush();
         log.record("later");
@@ -147,6 +154,7 @@ TEST_CASE("LossLog: a loss that cannot be saved is still reported") {
         log.open(directory.file("absent"));
         log.record("lost");
         log.flush();
+        log.removal_check()();
         CHECK(log.entries() == std::vector<std::string>{"lost"});
     }
     SECTION("after a restart, if the disk is full") {

@@ -13,15 +13,17 @@ namespace muster::api {
 class ConfigBackend {
 public:
     using NotesDone = std::function<void(const std::vector<std::string>&)>;
+    using ReloadDone = std::function<void(const Result<ReloadReply>&)>;
 
     virtual ~ConfigBackend() = default;
 
     // Returns the configuration in effect, without secrets.
     virtual const std::vector<ConfigEntry>& configuration() const = 0;
-    // Reads the configuration again and applies what can change at run time.
-    virtual Result<ReloadReply> reload() = 0;
+    // Reads the configuration again and applies what can change at run time. Calls `done` at once
+    // or later.
+    virtual void reload(ReloadDone done) = 0;
     // Calls `done`, at once or later, with the notes of `muster doctor` about configuration files
-    // that are not in effect.
+    // that are not in effect. By then, StatusBackend::findings() covers the stored files too.
     virtual void check_files(NotesDone done) = 0;
 };
 

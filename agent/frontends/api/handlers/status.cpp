@@ -88,8 +88,8 @@ void report_config(ConfigBackend& config, NoBody, const Call<ConfigReply>& call)
 }
 
 void reload_config(ConfigBackend& config, NoBody, const Call<ReloadReply>& call) {
-    const Result<ReloadReply> reloaded = config.reload();
-    call.finish(reloaded);
+    config.reload(
+        call.then([call](const Result<ReloadReply>& reloaded) { call.finish(reloaded); }));
 }
 
 }  // namespace

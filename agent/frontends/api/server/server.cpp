@@ -11,6 +11,7 @@
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
+#include <ctime>
 #include <list>
 #include <set>
 #include <utility>
@@ -54,6 +55,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     template <class Acceptor>
     void accept(Acceptor& acceptor, asio::steady_timer& pause);
     void pause_accepting(asio::steady_timer& pause, std::function<void()> then) const;
+    void replace_socket(const Result<UnixListener>& listener);
     bool is_in_burst() const;
     void admit_local(SocketConnection::Socket socket, const PeerCredentials& peer);
     // In these three, `peer` is null for a TCP client.
@@ -92,7 +94,6 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     asio::steady_timer unix_pause{loop};
     asio::steady_timer tcp_pause{loop};
     UnixListener unix_listener;
-    TimePoint next_socket_check = TimePoint::min();
     std::string socket_error;  // as last logged
     // Oldest first. Of two clients with equally much unread, enforce_output_limit() then drops the
     // older one, not the one that has only just been sent its reply.
@@ -115,6 +116,7 @@ Server::~Server() {
 
 Result<void> Server::start() {
     Impl& impl = *impl_;
+    ::tzset();  // otherwise the first line for Serf's `monitor` would read the time zone's file
     if (!impl.config.path.empty()) {
         Result<UnixListener> listener = listen_unix(impl.config.path, impl.config.mode, "--api");
         if (!listener)
@@ -158,28 +160,37 @@ void Server::stop() {
     impl.internal_requests.clear();
 }
 
-void Server::restore_socket(TimePoint now) {
-    Impl& impl = *impl_;
-    const std::string& path = impl.config.path;
-    if (now < impl.next_socket_check || !impl.unix_acceptor.is_open())
-        return;
-    impl.next_socket_check = now + std::chrono::seconds(2);
-    if (has_socket_file(path, impl.unix_listener))
-        return;
-    const Result<UnixListener> listener = listen_unix(path, impl.config.mode, "--api");
+std::function<std::function<void()>()> Server::socket_check() {
+    return [alive = std::weak_ptr(impl_->self), is_open = impl_->unix_acceptor.is_open(),
+            path = impl_->config.path, mode = impl_->config.mode,
+            current = impl_->unix_listener]() -> std::function<void()> {
+        if (!is_open || has_socket_file(path, current))
+            return [] {};
+        const Result<UnixListener> listener = listen_unix(path, mode, "--api");
+        const auto owner = std::make_shared<os::Descriptor>(listener ? listener->descriptor : -1);
+        return [alive, listener, owner] {
+            if (const std::shared_ptr<Impl*> self = alive.lock()) {
+                owner->release();
+                (*self)->replace_socket(listener);
+            }
+        };
+    };
+}
+
+void Server::Impl::replace_socket(const Result<UnixListener>& listener) {
     if (!listener) {
-        if (std::exchange(impl.socket_error, listener.error().text) != listener.error().text)
-            impl.log({Notice::Level::Error, "the API's socket was removed: " + impl.socket_error});
+        if (std::exchange(socket_error, listener.error().text) != listener.error().text)
+            log({Notice::Level::Error, "the API's socket was removed: " + socket_error});
         return;
     }
-    impl.socket_error.clear();
-    impl.log({Notice::Level::Warning, path + " was removed, and has been created again"});
+    socket_error.clear();
+    log({Notice::Level::Warning, config.path + " was removed, and has been created again"});
     asio::error_code ignored;
-    impl.unix_acceptor.close(ignored);
-    impl.unix_pause.cancel();
-    impl.unix_listener = *listener;
-    impl.unix_acceptor.assign(UnixProtocol(), listener->descriptor);
-    impl.accept(impl.unix_acceptor, impl.unix_pause);
+    unix_acceptor.close(ignored);
+    unix_pause.cancel();
+    unix_listener = *listener;
+    unix_acceptor.assign(UnixProtocol(), listener->descriptor);
+    accept(unix_acceptor, unix_pause);
 }
 
 void Server::run(const Bytes& line, Access access, std::function<void(Bytes)> done) {

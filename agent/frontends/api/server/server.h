@@ -38,9 +38,10 @@ public:
     // file.
     void stop();
 
-    // Creates the socket's file again if it has been removed, unless another daemon listens there.
-    // It checks only every few seconds, however often it is called.
-    void restore_socket(TimePoint now);
+    // Returns a function for another thread, which may outlive the server. It creates the socket's
+    // file again if that has been removed, unless another daemon listens there. Call its result on
+    // the server's thread, to serve the new socket.
+    std::function<std::function<void()>()> socket_check();
 
     // Serves a client within this process, over a connected stream socket. Takes ownership of
     // `descriptor`. REQUIRES: start() has succeeded.
