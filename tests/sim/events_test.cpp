@@ -351,6 +351,31 @@ TEST_CASE("User events: a new member receives none from before its join") {
     }
 }
 
+TEST_CASE("User events: a lone member gossips only those that follow the next member's join") {
+    Sim sim{GENERATE(from_range(seeds(2)))};
+    const bool had_peer = GENERATE(false, true);
+    CAPTURE(had_peer);
+    sim.start(had_peer ? 2 : 1);
+    if (had_peer)
+        sim.leave(1);
+    sim.run_for(20s);
+    REQUIRE(sim.user_event(0, "earlier", ""));
+    // Gossip would overtake a reply to the join that has to be retransmitted.
+    bool is_gossiped = false;
+    sim.tap(
+        [&](const SentDatagram& sent) { is_gossiped |= carries_event(sent.packet, "earlier"); });
+    const HostId joiner = sim.add();
+    sim.boot(joiner);
+    sim.join(joiner, {0});
+    REQUIRE(sim.run_until([&] { return sim.sees(0, joiner, Status::Alive); }, 5s));
+    REQUIRE(sim.user_event(0, "later", ""));
+    sim.run_for(2s);
+    CHECK(times_delivered(sim, joiner, "later") == 1);
+    sim.run_for(1min);
+    CHECK_FALSE(is_gossiped);
+    CHECK(times_delivered(sim, joiner, "earlier") == 0);
+}
+
 TEST_CASE("User events: a restart without saved peers or with an empty disk replays none") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
