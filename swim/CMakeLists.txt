@@ -1,5 +1,6 @@
 # SWIM and Lifeguard, memberlist's wire format (wire/), and the types that all code shares (base/). Pure.
 add_library(muster_swim STATIC
+    accusation_counter.cpp
     address_change.cpp
     address_change_retries.cpp
     base/assert.cpp

@@ -14,6 +14,7 @@ set_target_properties(muster_storm PROPERTIES UNITY_BUILD ${MUSTER_UNITY})
 add_library(muster_sim_vocabulary STATIC sim.cpp)
 target_link_libraries(muster_sim_vocabulary PUBLIC muster_storm muster_test_main PRIVATE muster_test_options)
 muster_test(sim_tests
+    accusations_test.cpp
     congestion_test.cpp
     coordinates_test.cpp
     detection_test.cpp

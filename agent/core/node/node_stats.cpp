@@ -47,6 +47,7 @@ NodeStats membership_stats(TimePoint now, const swim::Swim& swim, const cluster:
     stats.messages_out = sender.counts();
     stats.failures_refuted = cluster.flap_damper().recoveries();
     stats.refutations = swim.refutations();
+    stats.accusations = swim.accusations();
     stats.missed_events = cluster.missed_events();
     stats.beacon_due = cluster.beacon_due();
     return stats;

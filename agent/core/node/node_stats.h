@@ -36,6 +36,7 @@ struct NodeStats {
     swim::MessageCounts messages_in, messages_out;
     // The push/pull counts exclude joins, rejoins and reconnects.
     std::uint64_t refutations = 0, push_pulls = 0, push_pulls_failed = 0;
+    std::uint64_t accusations = 0;  // see swim::AccusationCounter
     // The number of member events, indexed by MemberEvent::Kind.
     std::uint64_t changes[member_event_kinds] = {};
     // `returned` counts joins of members that had failed. `flapped` counts those within 15 minutes

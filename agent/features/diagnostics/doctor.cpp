@@ -298,8 +298,8 @@ void check_refutations(const Facts& facts, Report& out) {
              format::pluralize(recent.probes, "probe", "probes") + " failed",
          "check that other members can reach " + facts.advertise.plain().to_string() +
              " over UDP (`advertise` or --advertise), and check this host for packet loss and CPU "
-             "starvation; if another host has just had several outages, the suspicions may have "
-             "come from that host, and this finding then clears by itself"});
+             "starvation; if only two hosts are running, or several have bad links, the fault may "
+             "be on another host"});
 }
 
 void check_probe_failures(const Facts& facts, Report& out) {

@@ -24,7 +24,7 @@ namespace muster::diagnostics {
 struct HealthCounters {
     std::uint64_t probes = 0;
     std::uint64_t probes_failed = 0;
-    std::uint64_t refutations = 0;  // of suspicions about this agent
+    std::uint64_t refutations = 0;  // of suspicions that no other host's fault explains
     std::uint64_t stalls = 0;
     std::uint64_t log_dropped = 0;
     std::uint64_t journal_lost = 0;
