@@ -124,7 +124,7 @@ TEST_CASE("Node: after a restart at a new address, it rejoins its seeds when it 
     Sim sim{seed, options};
     sim.start(3);
     sim.kill(2);
-    sim.run_for(2min);  // SWIM reaps it, so it sends no leave for its old address first
+    sim.run_for(2min);  // SWIM reaps it, so the peers ignore the leave of its old address
     sim.move(2);
     sim.set_seeds(2, {0});
     sim.boot(2);
