@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "swim/output.h"
+
 namespace muster::history {
 
 namespace {
@@ -23,6 +25,15 @@ Change implied_leave(const MemberEntry& before, Change change) {
     return change;
 }
 
+// A moving member does send this leave, but an agent ignores it after its own restart, or once SWIM
+// has reaped the member.
+Change missed_leave(const MemberEntry& before, const Change& join) {
+    Change leave = implied_leave(before, join);
+    leave.cause = swim::to_string(swim::CauseKind::Left);
+    leave.by.clear();
+    return leave;
+}
+
 Change implied_join(Change change) {
     change.kind = Kind::MemberJoin;
     change.from = MemberState::Left;
@@ -33,18 +44,25 @@ Change implied_join(Change change) {
 
 }  // namespace
 
-std::vector<Change> member_rows(const MemberEntry* before, Change change) {
+std::vector<Change> member_rows(const MemberEntry* before, Change change,
+                                const IsAddressInUse& is_in_use) {
     std::vector<Change> rows;
     if (!is_new(before, change) || (before == nullptr && change.to == MemberState::None))
         return rows;
     const Change observed = change;
     fill_previous(before, change);
-    if (before != nullptr && is_live(before->state)) {
+    const bool has_moved = before != nullptr && is_live(change.to) &&
+                           before->endpoint.plain() != change.endpoint.plain();
+    // A hook that keeps a list by address would lose a member that has taken the old one.
+    if (has_moved && before->state == MemberState::Failed && !is_in_use(before->endpoint)) {
+        rows = {missed_leave(*before, change)};
+        change.from = MemberState::Left;
+    } else if (before != nullptr && is_live(before->state)) {
         if (change.to == MemberState::None) {
             rows = {implied_leave(*before, change)};
             mark_if_forgotten(observed, rows.front());
             change.from = MemberState::Left;
-        } else if (is_live(change.to) && before->endpoint.plain() != change.endpoint.plain()) {
+        } else if (has_moved) {
             rows = {implied_leave(*before, change), implied_join(change)};
             change.from = MemberState::Alive;
         }

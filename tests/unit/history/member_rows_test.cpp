@@ -20,10 +20,12 @@ MemberEntry recorded_as(MemberState state) {
     return *entry_after(nullptr, seen_at(Kind::MemberJoin, state, "10.0.0.1"));
 }
 
-std::string rows_text(MemberState recorded, const Change& change) {
+// `taken` is the address of another live member.
+std::string rows_text(MemberState recorded, const Change& change, const char* taken = "10.0.0.9") {
+    const auto is_in_use = [&](const Endpoint& address) { return address.ip_text() == taken; };
     const MemberEntry before = recorded_as(recorded);
     std::string text;
-    for (const Change& row : member_rows(&before, change)) {
+    for (const Change& row : member_rows(&before, change, is_in_use)) {
         CHECK(row.from == recorded);
         recorded = row.to;
         text += to_string(row.kind) + (" " + row.endpoint.ip_text() + ";");
@@ -43,15 +45,21 @@ TEST_CASE("member_rows: other joins get no extra rows") {
     CHECK(rows_text(MemberState::Alive, join).empty());
     join.tags = "other tags";
     CHECK(rows_text(MemberState::Alive, join) == "member-update 10.0.0.1;");
-    CHECK(rows_text(MemberState::Failed, seen_at(Kind::MemberJoin, MemberState::Alive,
-                                                 "10.0.0.2")) == "member-join 10.0.0.2;");
+    CHECK(rows_text(MemberState::Failed, join) == "member-join 10.0.0.1;");
+}
+
+TEST_CASE("member_rows: a failed member leaves its old address, unless a live member has that") {
+    const Change join = seen_at(Kind::MemberJoin, MemberState::Alive, "10.0.0.2");
+    CHECK(rows_text(MemberState::Failed, join) == "member-leave 10.0.0.1;member-join 10.0.0.2;");
+    CHECK(rows_text(MemberState::Failed, join, "10.0.0.1") == "member-join 10.0.0.2;");
+    CHECK(rows_text(MemberState::Left, join) == "member-join 10.0.0.2;");
 }
 
 TEST_CASE("member_rows: only a live member leaves before it is removed") {
     const Change reap = seen_at(Kind::MemberReap, MemberState::None, "10.0.0.1");
     CHECK(rows_text(MemberState::Alive, reap) == "member-leave 10.0.0.1;member-reap 10.0.0.1;");
     CHECK(rows_text(MemberState::Failed, reap) == "member-reap 10.0.0.1;");
-    CHECK(member_rows(nullptr, reap).empty());
+    CHECK(member_rows(nullptr, reap, {}).empty());
 }
 
 TEST_CASE("UnreachedMembers: infers a failure only for a live member without any news") {

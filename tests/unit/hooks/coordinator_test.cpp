@@ -107,6 +107,37 @@ TEST_CASE("Coordinator: an inferred failure that ends before its call is not rep
     CHECK(line.run_for(20s) == (has_ended ? Calls() : Calls{"a: member-failed x"}));
 }
 
+TEST_CASE("Coordinator: a return at another address replaces an inferred failure") {
+    Spec spec = on_leader();
+    spec.batch = 5s;
+    Settled line(spec);
+    line.see("a", after_restart(x_fails()));
+    line.see("a", x_joins("web", 2));
+    CHECK(line.run_for(20s) == Calls{"a: member-leave x", "a: member-join x"});
+    line.see("a", about_x(Kind::MemberFailed, MemberState::Failed, "web", 2));
+    CHECK(line.run_for(20s) == Calls{"a: member-failed x"});
+}
+
+TEST_CASE("Coordinator: a move does not overtake the held failure of its address's last owner") {
+    Settled line;
+    Change y_joins = x_joins("web", 2);
+    y_joins.subject = "y";
+    line.see("abc", y_joins);
+    line.run_for(15s);
+    line.leader = "";
+    line.see("a", x_joins());
+    line.run_for(10s);
+    line.leader = "a";
+    Change y_fails = about_x(Kind::MemberFailed, MemberState::Failed, "web", 2);
+    y_fails.subject = "y";
+    line.see("a", after_restart(x_fails()));
+    line.see("a", after_restart(y_fails));
+    line.see("a", x_joins("web", 2));
+    CHECK(line.run_for(3s).empty());
+    CHECK(line.run_for(20s) ==
+          Calls{"a: member-failed y", "a: member-leave x", "a: member-join x"});
+}
+
 TEST_CASE("Coordinator: the join after an inferred failure runs if the failure was tried") {
     Settled line;
     line['a'].hook_fails = true;

@@ -36,9 +36,12 @@ void Backlog::remove(std::uint64_t seq) {
     items_.erase(seq);
 }
 
+// An old address needs a call that removes it. A failure need not be that call, because the history
+// has a leave for the address.
 bool Backlog::is_superseded(const Item& item) const {
     const Topic& topic = topics_.at(item.topic);
-    return item.seq < topic.last_replacing && item.address == topic.address;
+    return item.seq < topic.last_replacing &&
+           (item.address == topic.address || item.value == value::failed);
 }
 
 Backlog::Item* Backlog::find(std::uint64_t seq) {
