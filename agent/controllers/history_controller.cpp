@@ -60,7 +60,7 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     facts.state = history::member_state_of(view->status, view->suspect);
     facts.leaving = view->status == cluster::Status::Leaving;
     facts.self = view->self;
-    facts.since_ns = clock_.wall(view->since);
+    facts.since_ns = clock_.stable_wall(driver_.reported_since(*view));
     facts.incarnation = view->incarnation;
     facts.endpoint = view->endpoint;
     if (const auto& holder = node.name_holder(); holder && !holder->released_at && view->self)

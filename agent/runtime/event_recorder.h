@@ -6,16 +6,16 @@
 
 #include <optional>
 #include <string>
-#include <utility>
+#include <vector>
 
 #include "agent/features/events/event_bus.h"
 #include "agent/features/events/log_lines.h"
 #include "agent/features/history/change.h"
 #include "agent/features/history/instance_tags.h"
 #include "agent/features/history/job_event_limiter.h"
-#include "agent/features/history/leader_note.h"
 #include "agent/features/history/leader_tracker.h"
 #include "agent/features/history/lock_event_limiter.h"
+#include "agent/features/history/note.h"
 #include "agent/platform/log/log.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
@@ -29,6 +29,8 @@ public:
                   events::EventBus& bus)
         : driver_(driver), log_(log), notices_(notices), journal_(journal), bus_(bus) {}
 
+    // Takes the history's members from before this start. Call it before record_start().
+    void restore(const history::MemberSnapshot& recorded, bool has_rebooted);
     void record_start(const std::string& version);
     // Notes that the agent is exiting, unless it has not started.
     void record_stop();
@@ -67,6 +69,7 @@ private:
     void note_leader(const election::LeaderStatus& status, bool is_current);
     bool shows_leader_is_gone(const election::LeaderStatus& status,
                               const std::vector<MemberEvent>& member_events) const;
+    void annotate_own_join(const election::LeaderStatus& status, history::Change& join);
     void append_leader_event(history::Change change);
     void record(const MemberEvent& event, history::Change change);
     std::optional<Bytes> extras_of(BytesView member) const;
@@ -82,9 +85,11 @@ private:
     events::MemberLines member_lines_;
     Endpoint own_address_;  // in the last event about this agent
     history::LeaderTracker leader_tracker_;
-    std::optional<history::LeaderNote> note_;  // the last one; nullopt before the start
-    // The journal's ID and its count of lost changes. If either changes, the note may be lost.
-    std::pair<std::string, std::uint64_t> noted_in_;
+    std::optional<history::Note> note_;  // of the start or the leader; nullopt outside the run
+    std::string noted_in_;               // the journal's ID; if that changes, the note is lost
+    // This agent's state in the history before its join, if other members were alive then.
+    history::MemberState state_before_join_ = history::MemberState::None;
+    bool has_rebooted_ = false;
     bool is_looking_ = false;        // according to the notes
     bool has_named_leader_ = false;  // an event of this run has named a leader
     // Only a new incarnation can be a refutation, so the count is read again only then.

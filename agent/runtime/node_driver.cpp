@@ -7,9 +7,13 @@ namespace muster {
 NodeDriver::NodeDriver(EventLoop& loop, std::function<void(Effects)> sink)
     : loop_(loop), sink_(std::move(sink)) {}
 
-void NodeDriver::restore_status_times(const history::MemberSnapshot& recorded) {
+void NodeDriver::restore_status_times(const history::MemberSnapshot& recorded, bool has_rebooted) {
     const TimePoint now = loop_.now();
-    status_times_.restore(now, loop_.clock().wall(now), recorded);
+    status_times_.restore(now, loop_.clock().wall(now), recorded, has_rebooted);
+}
+
+void NodeDriver::note_inferred_failure(const Bytes& member) {
+    status_times_.observe_inferred_failure(loop_.now(), member);
 }
 
 // ---- Reading ----
@@ -22,12 +26,15 @@ std::vector<MemberView> NodeDriver::members() const {
 
 void NodeDriver::reported_members(std::vector<MemberView>& out) const {
     node_->members(out);
-    for (MemberView& member : out) {
-        if (member.status != cluster::Status::Alive)
-            continue;
-        const history::MemberState state = history::member_state_of(member.status, member.suspect);
-        member.since = status_times_.since(member.name, state).value_or(member.since);
-    }
+    for (MemberView& member : out)
+        member.since = reported_since(member);
+}
+
+TimePoint NodeDriver::reported_since(const MemberView& member) const {
+    if (member.status == cluster::Status::Leaving)
+        return member.since;
+    const history::MemberState state = history::member_state_of(member.status, member.suspect);
+    return status_times_.since(member.name, state).value_or(member.since);
 }
 
 history::MemberSnapshot NodeDriver::member_snapshot() const {

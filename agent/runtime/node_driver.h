@@ -36,7 +36,8 @@ public:
     void create_node(const NodeConfig& config) { node_.emplace(config); }
     bool has_node() const { return node_.has_value(); }
     // Takes the history's members from before this start. Call it before the first input.
-    void restore_status_times(const history::MemberSnapshot& recorded);
+    void restore_status_times(const history::MemberSnapshot& recorded, bool has_rebooted);
+    void note_inferred_failure(const Bytes& member);
 
     // ---- Reading ----
 
@@ -46,6 +47,7 @@ public:
     std::vector<MemberView> members() const;
     // Lists the members for clients and hooks. Each `since` agrees with the history.
     void reported_members(std::vector<MemberView>& out) const;
+    TimePoint reported_since(const MemberView& member) const;
     history::MemberSnapshot member_snapshot() const;
     events::Reachability reachability() const;
     election::LeaderStatus leader() const { return node_->leader(loop_.now()); }

@@ -4,10 +4,10 @@ add_library(muster_history STATIC
     change_record.cpp
     describe.cpp
     explain.cpp
-    leader_note.cpp
     leader_tracker.cpp
     lock_event_limiter.cpp
     lock_tracker.cpp
+    marks.cpp
     member_rows.cpp
     member_snapshot.cpp
     overtaking.cpp

@@ -23,9 +23,9 @@ constexpr Field user_fields[] = {{Source::Subject, "name", "MUSTER_USER_EVENT"},
 constexpr Field leader_fields[] = {{Source::Subject, "leader", nullptr},
                                    {Source::Number, "term", nullptr}};
 // The reason "restart" marks an event that repeats the last one of the previous run.
-constexpr Field new_leader_fields[] = {{Source::Subject, "leader", nullptr},
-                                       {Source::Number, "term", nullptr},
-                                       {Source::CauseIfAny, "reason", nullptr}};
+constexpr Field repeatable_leader_fields[] = {{Source::Subject, "leader", nullptr},
+                                              {Source::Number, "term", nullptr},
+                                              {Source::CauseIfAny, "reason", nullptr}};
 constexpr Field unfenced_leader_fields[] = {{Source::Subject, "leader", nullptr},
                                             {Source::CauseIfAny, "reason", nullptr}};
 constexpr Field ring_fields[] = {{Source::Subject, "ring", "MUSTER_RING"},
@@ -76,8 +76,9 @@ constexpr KindInfo kind_table[] = {
     {Kind::UserEvent, "user", Category::Other, Streams::Serf, user_fields},
     {Kind::LeaderAcquired, "leader-acquired", Category::Leader, Streams::Extended, leader_fields},
     {Kind::LeaderLost, "leader-lost", Category::Leader, Streams::Extended, leader_fields},
-    {Kind::NewLeader, "new-leader", Category::Leader, Streams::Extended, new_leader_fields},
-    {Kind::QuorumLost, "quorum-lost", Category::Leader, Streams::Extended, leader_fields},
+    {Kind::NewLeader, "new-leader", Category::Leader, Streams::Extended, repeatable_leader_fields},
+    {Kind::QuorumLost, "quorum-lost", Category::Leader, Streams::Extended,
+     repeatable_leader_fields},
     {Kind::QuorumRegained, "quorum-regained", Category::Leader, Streams::Extended, leader_fields},
     {Kind::Ring, "ring-changed", Category::Other, Streams::ByName, ring_fields},
     {Kind::Gap, "gap", Category::Other, Streams::None, gap_fields},

@@ -4,6 +4,7 @@
 #include <limits>
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/core/ring/member_set.h"
+#include "agent/features/history/marks.h"
 #include "agent/features/history/ring_diff.h"
 #include "agent/platform/format/timestamp.h"
 
@@ -29,6 +30,8 @@ void write_member(format::Encoder& json, const ChangeRecord& change) {
         write_tags(json, "tags_before", *change.tags_before);
     if (!change.payload.empty())
         json.text_field("new_leader", change.payload);
+    if (const std::optional<bool> has_majority = voter_majority_in(change.number))
+        json.boolean_field("voter_majority", *has_majority);
     json.key("cause");
     json.begin_map(0);
     json.text_field("kind", change.cause);

@@ -140,21 +140,9 @@ private:
             explanation_.evidence.insert(explanation_.evidence.begin(), conflicts.back());
     }
 
-    // Returns when the member entered its current state. Prefers the journal, because the agent's
-    // own timestamps go back only to its start.
     std::int64_t since() const {
-        std::int64_t since_ns = live_.since_ns;
-        if (live_.state == MemberState::None && !changes_.empty())
-            since_ns = changes_.back().wall_ns;
-        for (std::size_t i = changes_.size(); i > 0; --i) {
-            const Change& change = changes_[i - 1];
-            if (!is_member_event(change.kind))
-                continue;
-            if (change.to != live_.state)
-                break;
-            since_ns = change.wall_ns;
-        }
-        return since_ns;
+        const bool is_unlisted = live_.state == MemberState::None && !changes_.empty();
+        return is_unlisted ? changes_.back().wall_ns : live_.since_ns;
     }
 
     std::string time_text(std::int64_t wall_ns) const {
@@ -173,7 +161,7 @@ private:
     }
 
     void add_status() {
-        explanation_.since_ns = live_.leaving ? live_.since_ns : since();
+        explanation_.since_ns = since();
         if (live_.state == MemberState::None) {
             explanation_.status = "none";
             add_sentence(explanation_.member +

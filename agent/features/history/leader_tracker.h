@@ -30,6 +30,9 @@ public:
     // Returns the leader that poll() has last reported, or an empty string if there is none now.
     const Bytes& recorded() const { return recorded_; }
 
+    // Takes the leader that a restarted agent expects while it looks for its cluster, which is the
+    // last one that its history has named. If it finds another, annotate() names that.
+    void expect(const Bytes& leader) { expected_ = leader; }
     // Takes the member changes of one input of the node, which have led to `view`. If the leader is
     // new, names it in one of them.
     void annotate(const View& view, std::span<Change> changes);
@@ -37,7 +40,10 @@ public:
     std::optional<Change> poll(const View& view, std::uint64_t refutations);
 
 private:
+    void annotate_first(const View& view, std::span<Change> changes) const;
+
     bool is_requested_ = false;
+    Bytes expected_;
     std::optional<Bytes> annotated_;  // nullopt until the first leader, which is not a change
     Bytes recorded_;
     bool has_join_ = false;  // since the last poll()

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "agent/features/history/marks.h"
 #include "swim/base/assert.h"
 #include "swim/wire/msgpack.h"
 
@@ -134,9 +135,15 @@ void fill_previous(const MemberEntry* before, Change& change) {
     change.kind = is_updated ? Kind::MemberUpdate : Kind::MemberCleared;
     change.cause = cause_restart;
     change.by.clear();
+    change.number = 0;  // the voter was never gone (see mark_voter_majority())
 }
 
 void apply(const Change& change, MemberSnapshot& snapshot) {
+    if (follows_boot(change)) {
+        for (auto& [name, entry] : snapshot)
+            if (entry.state == MemberState::Alive)
+                entry.since_ns = change.wall_ns;
+    }
     if (!is_member_event(change.kind))
         return;
     const auto found = snapshot.find(change.subject);

@@ -4,13 +4,21 @@
 
 namespace muster::history {
 
-void StatusTimes::restore(TimePoint now, std::int64_t wall_ns, const MemberSnapshot& recorded) {
+void StatusTimes::restore(TimePoint now, std::int64_t wall_ns, const MemberSnapshot& recorded,
+                          bool has_rebooted) {
     startup_end_ = now + startup_period;
     for (const auto& [name, entry] : recorded) {
         // A time in the future means that the clock has not been set yet.
-        if (entry.state == MemberState::Alive && entry.since_ns > 0 && entry.since_ns <= wall_ns)
+        const bool is_valid = entry.since_ns > 0 && entry.since_ns <= wall_ns;
+        if (entry.state == MemberState::Alive && has_rebooted)
+            entries_[name] = {entry.state, now};
+        else if (entry.state != MemberState::Suspect && is_valid)
             entries_[name] = {entry.state, now - Duration(wall_ns - entry.since_ns)};
     }
+}
+
+void StatusTimes::observe_inferred_failure(TimePoint now, const Bytes& member) {
+    entries_[member] = {MemberState::Failed, now};
 }
 
 void StatusTimes::observe(TimePoint now, const MemberEvent& event) {

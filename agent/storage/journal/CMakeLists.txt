@@ -9,6 +9,7 @@ add_library(muster_journal STATIC
     journal_rows.cpp
     journal_schema.cpp
     letter_rows.cpp
+    note_rows.cpp
     outbox_rows.cpp
     past_rows.cpp
     overtaker_cache.cpp)

@@ -1,6 +1,7 @@
 // The unit of work that the journal writes in one transaction.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -10,10 +11,16 @@
 
 #include "agent/features/history/change.h"
 #include "agent/features/history/member_snapshot.h"
+#include "agent/features/history/note.h"
 #include "agent/features/history/outbox.h"
 #include "swim/base/bytes.h"
 
 namespace muster::journal {
+
+struct QueuedNote {
+    std::size_t position = 0;  // how many changes of the batch precede it
+    history::Note note;
+};
 
 // The parts are applied in this order: hook pruning, outcomes, changes, the full view, resyncs.
 struct Batch {
@@ -43,7 +50,8 @@ struct Batch {
     std::vector<std::string> resync = {};
     // Hooks that get such a delivery in any case, because they lost an unknown number of events.
     std::set<std::string> forced_resync = {};
-    std::int64_t wall_ns = 0;  // when the batch was built
+    std::vector<QueuedNote> notes = {};  // in order; they are written among the changes
+    std::int64_t wall_ns = 0;            // when the batch was built
     std::int64_t clock_ns = 0;
 };
 

@@ -1,28 +1,21 @@
-// Stores the leader notes (agent/features/history/leader_note.h), and reads what a view of the past
-// has besides its members. Functions return false on failure. Internal to JournalDb.
-//
-// The table `leaders` is created by the first note. It is outside the versioned schema, so that
-// older releases can still open the journal.
+// Reads what a view of the past has besides its members, and relates the changes after a restart to
+// the previous run. Functions return false on failure. Internal to JournalDb.
 #pragma once
 
-#include <cstdint>
-
-#include "agent/features/history/leader_note.h"
+#include "agent/features/history/change.h"
 #include "agent/features/history/query.h"
 #include "agent/features/history/retention.h"
 #include "agent/storage/store/sqlite.h"
 
 namespace muster::journal {
 
-// A leader that comes and goes may cause no change, so retention would not bound the notes.
-inline constexpr std::int64_t max_leader_notes = 4096;
-
-// `next` is the number of the change that follows the note.
-bool write_leader_note(store::Database& db, const history::LeaderNote& note, std::uint64_t next,
-                       std::int64_t wall_ns);
-// Removes the cause "restart" from an event that names a leader, unless the event repeats the last
-// one of its kind. Ignores other changes.
-bool check_repeated_leader(store::Database& db, history::Change& change);
+// Removes the cause "restart" from an event about the leader or the quorum, unless the event
+// repeats the last such one. Ignores other changes.
+bool check_repetition(store::Database& db, history::Change& change);
+// If `change` is this agent's join at its start, removes the new leader from it, unless its last
+// leave has named a successor. An agent that has left may lead for a moment only because it is
+// alone, and no row would record the end of that. Ignores other changes.
+bool check_returning_leader(store::Database& db, history::Change& change);
 // If `change` is the failure of the previous run's leader, which happened while the agent was down,
 // names the new leader in it, as LeaderTracker::annotate() would have. Ignores other changes.
 bool name_successor(store::Database& db, history::Change& change);

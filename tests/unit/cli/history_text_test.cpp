@@ -146,6 +146,12 @@ TEST_CASE("change text: each other kind has its own phrase and JSON fields") {
         CHECK(change_description(event) == "event deploy (0 bytes)");
         CHECK_THAT(change_json(event), Contains("\"payload\":null"));
     }
+    SECTION("an outage that continues after a restart") {
+        history::ChangeRecord lost = change("quorum-lost", "");
+        lost.cause = "restart";
+        CHECK_THAT(change_description(lost), Contains("still cannot reach"));
+        CHECK_THAT(change_json(lost), Contains("\"reason\":\"restart\""));
+    }
     SECTION("a leader event") {
         const auto [kind, expected] = GENERATE(table<const char*, std::string>({
             {"leader-acquired", "this agent acquired the leader's lease"},

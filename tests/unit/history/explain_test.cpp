@@ -102,8 +102,10 @@ TEST_CASE("explain: quotes member names in suggested commands") {
 TEST_CASE("explain: traces a failure from its suspicion, with reporter and confirmations") {
     Change first = suspected(20 * second);
     first.health = 2;
-    const auto explanation = explain_n3(
-        {joined(hour), first, failed(10 * second, "n1", {"n2", "n5"})}, is(MemberState::Failed));
+    LiveStatus live = is(MemberState::Failed);
+    live.since_ns = now - 10 * second;
+    const auto explanation =
+        explain_n3({joined(hour), first, failed(10 * second, "n1", {"n2", "n5"})}, live);
     REQUIRE(explanation);
     CHECK(explanation->member == "n3");
     CHECK(explanation->status == "failed");
@@ -201,12 +203,9 @@ TEST_CASE("explain: describes a reaped member from its history") {
         "What to do: nothing. To bring it back, start its agent and join it to the cluster."));
 }
 
-TEST_CASE("explain: takes the time of the last state change from the journal") {
+TEST_CASE("explain: a listed member has the same time as in the member list") {
     LiveStatus live = is(MemberState::Alive);
-    CHECK(explain_n3({joined(hour), step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive,
-                                         "updated", minute)},
-                     live)
-              ->since_ns == now - hour);
+    CHECK(explain_n3({joined(hour)}, live)->since_ns == live.since_ns);
     CHECK(explain_n3({}, live)->since_ns == live.since_ns);
     CHECK(explain_n3({joined(hour), suspected(minute)}, live)->since_ns == live.since_ns);
     live.leaving = true;
@@ -405,6 +404,7 @@ TEST_CASE("explain: shortens a long episode to its first and last changes") {
 TEST_CASE("explain: omits probes and distance for the local agent") {
     LiveStatus self = is(MemberState::Alive);
     self.self = true;
+    self.since_ns = now - hour;
     const auto explanation = explain_n3({joined(hour)}, self);
     CHECK(explanation->sentences.front() ==
           "n3 (this agent, 10.0.0.3:7946, incarnation 4) has been alive since 2026-01-31 02:12:07 "

@@ -72,5 +72,24 @@ TEST_CASE("LeaderTracker: names a new leader in the change that caused it") {
     CHECK(payloads("b", Kind::MemberLeave, {"c"}) == "b;");  // c was the last without a priority
 }
 
+TEST_CASE("LeaderTracker: the first leader after a restart is named only if it is unexpected") {
+    std::vector<Change> changes(2);
+    changes[0].kind = Kind::MemberLeave;
+    changes[0].subject = "b";
+    changes[1].kind = Kind::MemberJoin;
+    changes[1].subject = "a";
+    const auto payloads_if_expecting = [&](const Bytes& expected) {
+        LeaderTracker tracker;
+        tracker.expect(expected);
+        std::vector<Change> annotated = changes;
+        tracker.annotate({.leader = "a"}, annotated);
+        return annotated[0].payload + "," + annotated[1].payload;
+    };
+    CHECK(payloads_if_expecting("") == ",");
+    CHECK(payloads_if_expecting("a") == ",");
+    CHECK(payloads_if_expecting("b") == "a,");
+    CHECK(payloads_if_expecting("c") == ",a");
+}
+
 }  // namespace
 }  // namespace muster::history

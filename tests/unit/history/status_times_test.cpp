@@ -13,10 +13,11 @@ struct RestartedTimes {
     static constexpr Duration second = std::chrono::seconds(1);
 
     RestartedTimes() {
-        MemberSnapshot recorded;
         recorded["n1"].since_ns = (600 * second).count();
         recorded["future"].since_ns = (2000 * second).count();
-        times.restore(start, (1000 * second).count(), recorded);
+        recorded["gone"].state = MemberState::Failed;
+        recorded["gone"].since_ns = (700 * second).count();
+        times.restore(start, (1000 * second).count(), recorded, /*has_rebooted=*/false);
     }
     void observe(Duration uptime, Event kind) {
         MemberEvent event{};
@@ -26,6 +27,7 @@ struct RestartedTimes {
     }
 
     const TimePoint start{50 * second};
+    MemberSnapshot recorded;
     StatusTimes times;
 };
 
@@ -47,6 +49,21 @@ TEST_CASE_METHOD(RestartedTimes, "StatusTimes: a member that was away gets the n
         observe(startup_period, Event::Join);
         CHECK_FALSE(times.since("n1", MemberState::Alive));
     }
+}
+
+TEST_CASE_METHOD(RestartedTimes, "StatusTimes: a reboot restarts only the times of live members") {
+    times.restore(start, (1000 * second).count(), recorded, /*has_rebooted=*/true);
+    observe(second, Event::Join);
+    CHECK(times.since("n1", MemberState::Alive) == start);
+    CHECK(times.since("gone", MemberState::Failed) == start - 300 * second);
+}
+
+TEST_CASE_METHOD(RestartedTimes, "StatusTimes: an unreached member has the time of its record") {
+    CHECK_FALSE(times.since("n1", MemberState::Failed));
+    times.observe_inferred_failure(start + startup_period, "n1");
+    CHECK(times.since("n1", MemberState::Failed) == start + startup_period);
+    observe(20 * second, Event::Join);
+    CHECK_FALSE(times.since("n1", MemberState::Alive));
 }
 
 TEST_CASE_METHOD(RestartedTimes, "StatusTimes: a suspicion and its end are changes of status") {

@@ -98,6 +98,25 @@ struct History {
     int load = 0;
 };
 
+TEST_CASE("JournalDb: a past view costs the same however long ago the leader changed") {
+    const SqliteSteps steps;
+    const auto cost_after = [&](std::size_t thousands) {
+        History journal;
+        Batch first;
+        first.changes = {about(Kind::Start), join("x")};
+        first.notes = {{0, {}}, {1, {history::Note::Kind::Leader, "x"}}};
+        REQUIRE(journal.db->append(first));
+        for (std::size_t i = 0; i < thousands; ++i)
+            journal.retag(1000);
+        return steps.of([&] {
+            const history::PastSnapshot past =
+                there(journal.db->view_at({.seq = thousands * 1000 - 500, .ring = "default"}));
+            CHECK(past.leader.value().name == "x");
+        });
+    };
+    CHECK(cost_after(10) <= cost_after(2) * 11 / 10);
+}
+
 TEST_CASE("JournalDb: listing dead letters after a change costs the same in a longer history") {
     const Change letter = GENERATE(about(Kind::MemberFailed), about(Kind::ServiceDown, "x", "web"),
                                    about(Kind::UserEvent), about(Kind::LeaderAcquired));

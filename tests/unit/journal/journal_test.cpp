@@ -378,6 +378,35 @@ TEST_CASE("Journal: resumes without loss after a full disk") {
     CHECK(world.journaling->next_deadline() == world.clock.now() + 1s);
 }
 
+TEST_CASE("Journal: there is no view of a time whose changes wait for a full disk") {
+    const TempDir directory;
+    World world(directory.path);
+    const auto refusal_at = [&](TimePoint time) {
+        std::optional<std::string> reason;
+        world.journaling->read(
+            history::PointInTime{.seq = {}, .wall_ns = world.clock.wall(time)},
+            [&](const Result<history::PastSnapshot>& past) { reason = past->unavailable_reason; });
+        while (!reason)
+            world.posts.run_one();
+        return *reason;
+    };
+    world.open();
+    world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
+    world.write();
+    world.pass(10s);
+    const TimePoint failed_at = world.clock.now();
+    {
+        const FullDisk full;
+        world.record(of_member(Kind::MemberFailed, MemberState::Failed, "n1"));
+        world.write();
+        CHECK(refusal_at(failed_at - 1s).empty());
+        CHECK_THAT(refusal_at(failed_at), Contains("not stored yet: cannot write"));
+    }
+    world.pass(1s);
+    world.await_write();
+    CHECK(refusal_at(failed_at).empty());
+}
+
 TEST_CASE("Journal: an overflow during a write failure becomes a gap after recovery") {
     const TempDir directory;
     World world(directory.file("later"));

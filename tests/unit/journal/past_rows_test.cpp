@@ -3,14 +3,17 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/features/history/marks.h"
 #include "agent/storage/journal/journal_db.h"
+#include "agent/storage/journal/note_rows.h"
+#include "tests/support/temp_dir.h"
 
 namespace muster::journal {
 namespace {
 
 struct PastJournal {
     using Kind = history::Kind;
-    using State = history::LeaderNote::State;
+    using NoteKind = history::Note::Kind;
     static constexpr std::int64_t second = 1'000'000'000;
 
     // These return the number of the newest change.
@@ -33,8 +36,12 @@ struct PastJournal {
                                                  : history::MemberState::None;
         return add(seconds, std::move(change));
     }
-    std::uint64_t note(std::int64_t seconds, const history::LeaderNote& value) const {
-        return add(seconds, history::change_of(value));
+    std::uint64_t note(std::int64_t seconds, history::Note value) const {
+        value.wall_ns = seconds * second;
+        Batch batch;
+        batch.notes.push_back({0, std::move(value)});
+        REQUIRE(db->append(batch));
+        return db->extent()->newest;
     }
     std::uint64_t start(std::int64_t seconds) const {
         note(seconds, {});
@@ -55,9 +62,9 @@ struct PastJournal {
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: a past view has the leader of the last note of its run") {
     const std::uint64_t started = start(100);
-    CHECK(note(110, {State::Known, "a", 1}) == started);
-    note(120, {State::Known, "", 0});
-    note(130, {State::Known, "b", 2});
+    CHECK(note(110, {NoteKind::Leader, "a", 1}) == started);
+    note(120, {NoteKind::Leader, "", 0});
+    note(130, {NoteKind::Leader, "b", 2});
     const std::uint64_t elected = add(130, Kind::NewLeader, "b", 2);
     CHECK(elected == started + 1);
     const std::uint64_t restarted = start(200);
@@ -74,9 +81,9 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: a past view has the leader of the last
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: a downtime begins with the last record of a run") {
     const std::uint64_t started = start(100);
-    note(110, {State::Known, "a", 1});
+    note(110, {NoteKind::Leader, "a", 1});
     start(200);  // after a crash
-    note(250, {State::Stopped});
+    note(250, {NoteKind::Stopped});
     start(300);
 
     CHECK_FALSE(at(105).downtime);
@@ -102,11 +109,11 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: a history without notes has downtimes 
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: a run without notes does not inherit an earlier leader") {
     start(100);
-    note(110, {State::Known, "a", 1});
+    note(110, {NoteKind::Leader, "a", 1});
     add(200, Kind::Start, "self");  // after a crash and a downgrade
     add(210, Kind::NewLeader, "b", 2);
     start(300);
-    note(310, {State::Known, "b", 2});
+    note(310, {NoteKind::Leader, "b", 2});
     CHECK(leader_of(at(115)) == "a/1");
     CHECK(leader_of(at(205)) == "?");
     CHECK(leader_of(at(215)) == "?");
@@ -115,8 +122,8 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: a run without notes does not inherit a
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: only the newest leader notes are kept") {
     start(100);
-    for (std::int64_t i = 1; i <= max_leader_notes + 1; ++i)
-        note(100 + i, {State::Known, "a", static_cast<std::uint64_t>(i)});
+    for (std::int64_t i = 1; i <= max_notes + 1; ++i)
+        note(100 + i, {NoteKind::Leader, "a", static_cast<std::uint64_t>(i)});
     CHECK(leader_of(at(101)) == "?");
     CHECK(leader_of(at(102)) == "a/2");
 }
@@ -126,7 +133,7 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: an unreached member counts as failed f
     add(100, Kind::MemberJoin, "unreached");
     add(100, Kind::MemberJoin, "reached");
     const std::uint64_t restarted = start(200);
-    note(201, {State::Looked});
+    note(201, {NoteKind::Looked});
     add(208, Kind::MemberFailed, "reached", 0, "probe-failed");
     add(210, Kind::MemberFailed, "unreached", 0, history::cause_restart);
 
@@ -140,13 +147,13 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: an unreached member counts as failed f
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: an agent that is looking has no peers and no ring") {
     start(100);
-    note(100, {State::Looked});
+    note(100, {NoteKind::Looked});
     add(100, Kind::MemberJoin, "self");
     add(100, Kind::MemberJoin, "peer");
     add(100, Kind::Ring, "default", 12);
     const std::uint64_t restarted = start(200);
-    note(201, {State::Known, "peer", 1});
-    note(208, {State::Looked});
+    note(201, {NoteKind::Leader, "peer", 1});
+    note(208, {NoteKind::Looked});
     const std::uint64_t later = add(209, Kind::UserEvent, "deploy");
     start(300);  // its next note is lost
 
@@ -163,9 +170,9 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: an agent that is looking has no peers 
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: a stall is a downtime") {
     start(100);
-    note(110, {State::Known, "a", 1});
+    note(110, {NoteKind::Leader, "a", 1});
     add(137, Kind::UserEvent, "deploy");  // read before the first tick
-    note(138, {.state = State::Resumed, .term = 18 * second});
+    note(138, {.kind = NoteKind::Resumed, .stall = std::chrono::seconds(18)});
 
     CHECK_FALSE(at(119).downtime);
     CHECK_FALSE(at(139).downtime);
@@ -188,20 +195,29 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: a leader that failed in a downtime has
     start(100);
     add(100, Kind::MemberJoin, "a");
     add(100, Kind::MemberJoin, "follower");
-    note(100, {State::Known, "a", 0});
+    note(100, {NoteKind::Leader, "a", 0});
     start(200);
     SECTION("without voters") {
-        note(201, {State::Known, "b", 0});
+        note(201, {NoteKind::Leader, "b", 0});
         CHECK(successor_of("follower").empty());
         CHECK(successor_of("a") == "b");
     }
+    SECTION("not if the successor's join has named it") {
+        note(201, {NoteKind::Leader, "b", 0});
+        history::Change join;
+        join.kind = Kind::MemberJoin;
+        join.to = history::MemberState::Alive;
+        join.subject = join.payload = "b";
+        add(201, join);
+        CHECK(successor_of("a").empty());
+    }
     SECTION("not with voters") {
-        note(201, {State::Known, "b", 2});
+        note(201, {NoteKind::Leader, "b", 2});
         CHECK(successor_of("a").empty());
     }
     SECTION("not after a later change of leader") {
-        note(201, {State::Known, "b", 0});
-        note(205, {State::Known, "c", 0});
+        note(201, {NoteKind::Leader, "b", 0});
+        note(205, {NoteKind::Leader, "c", 0});
         CHECK(successor_of("a").empty());
     }
 }
@@ -215,6 +231,96 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: only a repeated election keeps the cau
     CHECK(cause_of("a", 1) == history::cause_restart);
     CHECK(cause_of("a", 2).empty());
     CHECK(cause_of("b", 2).empty());
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: an agent's own join names it only if it had led") {
+    const auto leader_after_return = [&](const char* member, const char* successor) {
+        history::Change change;
+        change.kind = Kind::MemberLeave;
+        change.to = history::MemberState::Left;
+        change.subject = member;
+        change.payload = successor;
+        add(100, change);
+        start(100);
+        change.kind = Kind::MemberJoin;
+        change.to = history::MemberState::Alive;
+        change.payload = member;
+        return db->changes({add(100, change)})->at(0).payload;
+    };
+    CHECK(leader_after_return("self", "peer") == "self");
+    CHECK(leader_after_return("self", "").empty());
+    CHECK(leader_after_return("peer", "") == "peer");
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: only a continued outage keeps the cause 'restart'") {
+    const auto is_repeated = [&] {
+        const std::uint64_t seq = add(100, Kind::QuorumLost, "", 1, history::cause_restart);
+        return db->changes({seq})->at(0).cause == history::cause_restart;
+    };
+    CHECK_FALSE(is_repeated());
+    CHECK(is_repeated());
+    add(100, Kind::QuorumRegained, "", 1);
+    CHECK_FALSE(is_repeated());
+    add(100, Kind::NewLeader, "a", 1);
+    CHECK_FALSE(is_repeated());
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: a boot restarts the times of the live members") {
+    start(100);
+    add(100, Kind::MemberJoin, "peer");
+    add(110, Kind::MemberFailed, "gone");
+    start(200);
+    note(300, {});
+    history::Change boot;
+    history::mark_boot(boot);
+    add(300, boot);
+    CHECK(at(290).members.at("peer").since_ns == 100 * second);
+    CHECK(at(305).members.at("peer").state == history::MemberState::Failed);  // while it looks
+    CHECK(at(350).members.at("peer").since_ns == 300 * second);
+    add(400, Kind::UserEvent, "deploy");  // earlier views are now rebuilt from the changes
+    CHECK(at(350).members.at("peer").since_ns == 300 * second);
+    CHECK(at(350).members.at("gone").since_ns == 110 * second);
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: there is no view of a time whose changes were dropped") {
+    start(100);
+    add(200, Kind::Gap, "hook", 1);
+    add(300, Kind::Gap, "", 1, history::cause_missed_events);
+    add(400, Kind::Gap, "", 1);
+    for (const std::int64_t seconds : {150, 250, 400})
+        CHECK(at(seconds).unavailable_reason.empty());
+    CHECK_THAT(at(350).unavailable_reason, Catch::Contains("could not be written"));
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: a note keeps its place among the changes of a batch") {
+    Batch batch;
+    batch.changes.resize(2);
+    batch.notes = {{1, {NoteKind::Leader, "a", 1}}, {2, {NoteKind::Leader, "b", 2}}};
+    REQUIRE(db->append(batch));
+    add(100, Kind::UserEvent, "deploy");
+    CHECK(leader_of(after(1)) == "?");
+    CHECK(leader_of(after(2)) == "a/1");
+    CHECK(leader_of(after(3)) == "b/2");
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: notes displace no changes from a small journal") {
+    const TempDir directory;
+    const auto reopen = [&](std::uint64_t max_size) {
+        db.reset();
+        db = std::move(JournalDb::open(directory / "journal.db", {.max_size = max_size})->db);
+    };
+    reopen(history::Retention().max_size);
+    Batch batch;
+    batch.changes.resize(500);
+    for (std::uint64_t term = 1; term <= max_notes; ++term)
+        batch.notes.push_back({500, {NoteKind::Leader, "a-leader-with-a-long-name", term}});
+    REQUIRE(db->append(batch));
+
+    constexpr std::uint64_t limit = 64 * 1024;
+    reopen(limit);
+    CHECK(db->extent()->oldest == 1);
+    CHECK(db->bytes() <= limit + limit / 16);
+    CHECK(leader_of(at(100)) == "a-leader-with-a-long-name/4096");
 }
 
 TEST_CASE_METHOD(PastJournal, "JournalDb: a past ring has the members from its adoption") {

@@ -610,6 +610,7 @@ components:
             others: {type: array, items: {type: string}, description: "The members that confirmed it"}
         new_leader: {type: string, description: "Member events without voters: the member that leads as a result"}
         new_leader_base64: {type: string}
+        voter_majority: {type: boolean, description: "Member events on an agent that does not vote: whether most voters are alive, if the event changed that"}
         version: {type: string, description: "start: the agent's version"}
         other: {type: string, description: "conflict: the address and port of the host that claims the member's name"}
         name: {type: string, description: "user: the event's name"}
