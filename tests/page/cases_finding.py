@@ -20,6 +20,10 @@ def a_typed_tag_selects_the_same_members_as_a_click(run):
         activate(browser, "#clear-filters")
     choose(browser, "member-text", "db")
     expect_rows(browser, "a", "b", "c", "d")
+    for text, names in (("dc=New York role=db", "a"), ("role=db dc=New York", "a"), ("dc=New role=dbproxy", "b"),
+                        ("dc=New York role=DB", ""), ("alive role=DB", "d"), ("failed", "")):
+        choose(browser, "member-text", text)
+        expect_rows(browser, *names)
 
 
 @case(budget=150, needs="muster")

@@ -102,18 +102,27 @@ function has_selected_status(member) {
 }
 
 /**
- * Splits the text of the search field into words. A tag that contains spaces can be typed by itself.
+ * Splits the text of the search field into words. A member's tag counts as one word, even if it contains spaces.
  * @param {Member[]} members
  * @returns {string[]}
  */
 function search_words(members) {
-    const text = view.q.trim();
-    const is_tag = /\s/.test(text) && members.some((member) => user_tags(member.tags).some((tag) => tag.join("=") === text));
-    return is_tag ? [text] : text.split(/\s+/).filter(Boolean);
+    let rest = view.q.trim();
+    const tags = /\s/.test(rest) ? members.flatMap((member) => user_tags(member.tags).map((tag) => tag.join("="))) : [];
+    const longest_first = [...new Set(tags)].filter((tag) => /\s/.test(tag)).sort((a, b) => b.length - a.length);
+    const begins_rest = (/** @type {string} */ tag) => rest.startsWith(tag) && !rest.charAt(tag.length).trim();
+    const words = [];
+    while (rest) {
+        const word = longest_first.find(begins_rest) ?? rest.split(/\s/, 1)[0];
+        words.push(word);
+        rest = rest.slice(word.length).trimStart();
+    }
+    return words;
 }
 
 /**
- * A word of the form KEY=VALUE must be a whole tag, as if the user had clicked that tag.
+ * A word of the form KEY=VALUE must be a whole tag, as if the user had clicked that tag. A status must be
+ * whole too.
  * @param {Member} member
  * @param {string[]} tags
  * @param {string} word
@@ -121,7 +130,8 @@ function search_words(members) {
  */
 function has_word(member, tags, word) {
     const texts = [member.name, address(member), ...(word.includes("=") ? [] : tags)];
-    return tags.includes(word) || texts.some((text) => text.toLowerCase().includes(word.toLowerCase()));
+    return tags.includes(word) || member.status === word.toLowerCase() ||
+        texts.some((text) => text.toLowerCase().includes(word.toLowerCase()));
 }
 
 /**
