@@ -4,6 +4,7 @@ import time
 
 from browser import Browser, serving
 from cases_page import ask
+from cases_past import show, timestamp
 from cases_views import MEMBERS, activate, choose, expect, last_change, simulate, time_ms, TIMELINE
 from harness import wire
 from harness.cases import case
@@ -145,3 +146,50 @@ def the_banner_of_the_past_covers_no_heading_and_a_future_time_gets_a_plain_erro
     for link, heading in (("#members", "#members-title"), ("#ring-title", "#ring-title")):
         activate(browser, f'.sections [href="{link}"]')
         wait_until(lambda: in_view(browser, heading), 10, f"{heading} below the banner")
+
+
+@case(budget=120)
+def a_small_window_shows_the_whole_time_and_the_banners_leave_most_of_it_free(run):
+    agent = serving(run.cluster(), "n1", data=True).start()
+    last_change(agent, "member-join")
+    agent.kill()
+    gap = timestamp()
+    time.sleep(0.1)
+    agent.start()
+    browser = run.closing(Browser())
+    show(browser, agent, gap)
+    field_width = "return document.getElementById('moment').offsetWidth"
+    whole = browser.js(field_width)
+    browser.resize(320, 568)
+    check(browser.js(field_width) >= whole, f"the time field has {browser.js(field_width)} of {whole} px")
+    check(browser.js("return document.documentElement.scrollWidth <= innerWidth"), "the page is too wide")
+    for selector in ("#past-live", "#past-downtime"):
+        check(in_view(browser, selector), f"{selector} is in view")
+    agent.kill()
+    wait_until(lambda: in_view(browser, "#stale"), 30, "the warning")
+    check(browser.js("return document.getElementById('banners').offsetHeight") < 568 / 2, "the banners are too high")
+
+
+@case(budget=240, needs="muster")
+def six_windows_of_one_browser_stay_live(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1").start()
+    browser = run.closing(Browser())
+    browser.open(agent, members=1)
+    for _ in range(5):
+        browser.driver.switch_to.new_window("window")
+        browser.open(agent, members=1)
+    cluster.add("muster", "late").start(agent)
+
+    def all_are_live():
+        for window in browser.driver.window_handles:
+            browser.driver.switch_to.window(window)
+            if browser.js("return document.hidden") or browser.text("#connection") != "✓ Live":
+                return False
+        return True
+
+    holds_for(all_are_live, 7, "that all windows are live for longer than the timeout of a request")
+    for window in browser.driver.window_handles:
+        browser.driver.switch_to.window(window)
+        wait_until(lambda: "late" in browser.rows() and "late joined" in browser.texts("#changes .what > bdi"), 30,
+                   "the new member")

@@ -1,5 +1,7 @@
 """A view of the past agrees with what the agent said at that time."""
+import contextlib
 import signal
+import sqlite3
 import time
 from datetime import datetime, timezone
 from json import loads
@@ -9,7 +11,8 @@ from browser import Browser, serving
 from cases_page import VOTER, ask, history
 from cases_views import activate, expect, last_change, query, time_ms
 from harness.cases import case
-from harness.waiting import check, check_equal, wait_until
+from harness.state import state_of
+from harness.waiting import check, check_equal, holds_for, wait_until
 
 # Returns the status that a member's lane has at a time, and whether the timeline shades that time.
 LANE_AT = """
@@ -22,12 +25,31 @@ return [[...lane?.querySelectorAll('.span') ?? []].find(covers)?.dataset.status 
         [...document.querySelectorAll('#grid .downtime')].some(covers)];
 """
 
+# Delays the replies to the requests that contain a text. `held` gets a function that releases each.
+HOLD_REPLIES = """
+const real_fetch = window.fetch, [text] = arguments;
+window.held = [];
+window.fetch = async (url, options) => {
+    const response = await real_fetch(url, options);
+    if (url.includes(text))
+        await new Promise((release) => held.push(release));
+    return response;
+};
+"""
+
+CHOOSE_RING = """
+const ring = document.getElementById('ring-name');
+ring.value = arguments[0];
+ring.dispatchEvent(new Event('change'));
+"""
+
 
 class Sample(NamedTuple):
     title: str
     at: str
     leader: str  # in the words of the page's summary
     statuses: dict
+    ring: str  # its fingerprint
 
 
 def timestamp() -> str:
@@ -43,9 +65,10 @@ def leader_words(name, term) -> str:
 
 
 def answers(agent):
-    """Returns what `muster leader` and `muster members` say. The first fails if there is no leader."""
+    """Returns what `muster leader`, `muster members` and /v1/ring say. The first fails if there is no leader."""
     leader = loads(agent.cli("leader", "--json").stdout)
-    return leader_words(leader["leader"], leader["term"]), statuses_in(agent.json("members"))
+    return (leader_words(leader["leader"], leader["term"]), statuses_in(agent.json("members")),
+            ask(agent, "v1/ring")["fingerprint"])
 
 
 def sample(agent, title, has_leader=True, failed=(), members=3) -> Sample:
@@ -53,13 +76,13 @@ def sample(agent, title, has_leader=True, failed=(), members=3) -> Sample:
     names = {each.name for each in failed}
 
     def take():
-        leader, statuses = before = answers(agent)
+        leader, statuses, ring = before = answers(agent)
         time.sleep(0.1)  # the history has a change within a few milliseconds
         at = timestamp()
         is_wanted = ((leader != "✕ none") == has_leader and leader.split(",")[0] not in names and
                      len(statuses) == members and
                      all(status == ("failed" if name in names else "alive") for name, status in statuses.items()))
-        return is_wanted and answers(agent) == before and Sample(title, at, leader, statuses)
+        return is_wanted and answers(agent) == before and Sample(title, at, leader, statuses, ring)
 
     return wait_until(take, 90, lambda: f"{title}: {answers(agent)}", every=0.3)
 
@@ -70,14 +93,15 @@ def show(browser, agent, at):
 
 
 def compare(browser, agent, samples):
-    """Opens a link to each sample's time, and asks `muster members --at` too."""
+    """Opens a link to each sample's time, and asks `muster members --at` and `ring show --at` too."""
     for each in samples:
         past = agent.json("members", "--at", each.at)
         check_equal((leader_words(**past["leader"]), statuses_in(past)), (each.leader, each.statuses),
                     f"--at, {each.title}")
+        check_equal(agent.json("ring", "show", "--at", each.at)["fingerprint"], each.ring, f"the ring, {each.title}")
         show(browser, agent, each.at)
-        expect(lambda: (browser.tile("Leader"), browser.statuses()), (each.leader, each.statuses),
-               f"the page, {each.title}")
+        expect(lambda: (browser.tile("Leader"), browser.statuses(), browser.tile("Ring")),
+               (each.leader, each.statuses, each.ring[:8]), f"the page, {each.title}")
         none = each.leader == "✕ none"
         check_equal(browser.text("#leader p"),
                     "This agent knew of no leader at that time." if none else f"The leader was {each.leader}.",
@@ -85,6 +109,17 @@ def compare(browser, agent, samples):
         check_equal(browser.texts('.name:has([data-badge="leader"]) .open'),
                     [] if none else [each.leader.split(",")[0]], "the badge")
         check_equal(browser.text("#connection") == "✓ Live", False, "the header of a past view says Live")
+
+
+def check_one_time(agent, name):
+    """Checks that all answers give the member's failure the time of its event."""
+    def since(*options):
+        return next(member["since"] for member in agent.json("members", *options)["members"] if member["name"] == name)
+
+    event = [c for c in history(agent) if c["event"] == "member-failed" and c["member"] == name][-1]
+    times = [since(), since("--at", str(event["seq"])), agent.json("explain", name)["since"]]
+    # The history and the member list read the clock at slightly different times.
+    check(all(abs(time_ms({"time": each}) - time_ms(event)) < 500 for each in times), f"{times}, not {event['time']}")
 
 
 def crash_and_restart(agent, other, members=3) -> tuple[str, list[Sample]]:
@@ -97,6 +132,7 @@ def crash_and_restart(agent, other, members=3) -> tuple[str, list[Sample]]:
     samples = [sample(agent, "just after the restart", failed=[other], members=members)]
     wait_until(lambda: [c for c in history(agent) if c["event"] == "member-failed" and c["member"] == other.name and
                         c["time"] > gap], 60, "the failure in the history")
+    check_one_time(agent, other.name)
     return gap, [*samples, sample(agent, "after the restart", failed=[other], members=members)]
 
 
@@ -324,3 +360,128 @@ def a_past_view_has_the_ring_that_was_in_use(run):
         show(browser, agent, change["seq"])
         expect(lambda: (browser.tile("Ring"), len(browser.texts(".arc"))), (fingerprint[:8], arcs),
                f"the page after {change['event']}")
+
+
+@case(budget=150, needs="muster")
+def a_quiet_time_after_a_crash_of_the_serving_agent_has_its_ring(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1", data=True).start()
+    other = cluster.add("muster", "n2").start(agent)
+
+    def sample_with_ring(title):
+        wait_until(lambda: len(ask(agent, "v1/ring")["members"]) == 2, 30, "a ring of two")
+        return sample(agent, title, members=2)
+
+    samples = [sample_with_ring("at first")]
+    agent.kill()
+    agent.start()
+    started = time.monotonic()
+    samples.append(sample_with_ring("just after the restart"))
+    wait_until(lambda: time.monotonic() - started > 11, 20, "the end of the start-up period")
+    samples.append(sample_with_ring("before the next incident"))
+    other.kill()
+    samples.append(sample(agent, "after the incident", failed=[other], members=2))
+    browser = run.closing(Browser())
+    compare(browser, agent, [samples[-1], *samples[:-1]])
+    expect(lambda: len(browser.texts(".arc")), 2, "the owners before the incident")
+
+    named = agent.json("members", "--at", samples[2].at)["index"]
+    check(f"after change {named} " in browser.text("#past-when"), browser.text("#past-when"))
+    activate(browser, "#past-earlier")
+    expect(lambda: query(browser)["at"].split("@")[0], str(named), "the change before that time")
+
+
+@case(budget=120, needs="muster")
+def a_slow_reply_for_another_ring_is_discarded(run):
+    rings = '[[ring]]\nname = "default"\n[[ring]]\nname = "slow"\nfilter = {role = "none"}\n'
+    agent = serving(run.cluster(), "n1", config=rings).start()
+    before = sample(agent, "at first", members=1)
+    browser = run.closing(Browser())
+    show(browser, agent, before.at)
+    expect(lambda: browser.texts("#ring-name option"), ["default", "slow"], "the rings")
+    browser.js(HOLD_REPLIES, "ring=slow&at=")
+    for name in ("slow", "default"):
+        browser.js(CHOOSE_RING, name)
+        wait_until(lambda: browser.js("return held.length"), 30, "the request for the slow ring")
+    expect(lambda: browser.tile("Ring"), before.ring[:8], "the second ring")
+    browser.js("held.forEach((release) => release())")
+    holds_for(lambda: browser.tile("Ring") == before.ring[:8], 1, "the second ring after the first one's reply")
+
+
+@case(budget=120, needs="muster")
+def the_history_names_a_leader_that_returns_from_a_clean_stop(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "a", data=True).start()
+    other = serving(cluster, "b", data=True).start(agent)
+    check_equal(sample(agent, "at first", members=2).leader, "a", "the first leader")
+    for each, peer in ((other, agent), (agent, other)):
+        each.terminate()
+        each.start()
+        check_equal(answers(each)[0], each.name, "the leader of an agent that has left and has no seeds")
+        check_equal(each.cli("join", peer.ip).returncode, 0, "the exit code of join")
+        sample(agent, f"after the return of {each.name}", members=2)
+        named = [c["new_leader"] for c in history(each) if "new_leader" in c]
+        check(named[-1:] in ([], ["a"]), f"the leaders in the history of {each.name}: {named}")
+    browser = run.closing(Browser())
+    browser.driver.get(f"{agent.url}?events=leader")
+    expect(lambda: [line.rsplit(": ", 1)[-1] for line in browser.texts("#changes .what")],
+           ["a became leader", "b became leader"], "the leaders, newest first")
+
+
+@case(budget=240, needs="muster")
+def the_history_has_one_line_for_an_outage_on_each_host(run):
+    cluster = run.cluster()
+    voting = {"data": True, "extra": VOTER}
+    steady = '[election]\ntiming = "steady"\n'  # a stall of the machine must not cause another outage
+    voter = serving(cluster, "v1", config=steady, **voting).start()
+    others = [cluster.add("muster", name, config=steady, **voting).start(voter) for name in ("v2", "v3")]
+    bystander = serving(cluster, "page", data=True).start(voter)
+    for each in (voter, bystander):
+        wait_until(lambda: ", term" in answers(each)[0], 60, "an elected leader")
+    began = timestamp()
+
+    def losses():
+        return [c.get("reason") for c in history(voter) if c["event"] == "quorum-lost" and c["time"] > began]
+
+    for each in others:
+        each.kill()
+    wait_until(losses, 60, "the loss of the quorum")
+    sample(bystander, "without a quorum", has_leader=False, failed=others, members=4)
+    voter.kill()
+    voter.start()
+    expect(losses, [None, "restart"], "the events, which hooks get after each start")
+    others[0].start(voter)
+    for each in (voter, bystander):
+        wait_until(lambda: ", term" in answers(each)[0], 60, "a leader after the outage")
+    browser = run.closing(Browser())
+    for agent, texts in ((voter, ["lost the quorum"]), (bystander, ["too few voters", "enough voters"])):
+        check("became leader" not in "".join(line for line in agent.cli("history").stdout.splitlines()
+                                             if "rejoined" in line), "a leader without a term")
+        browser.driver.get(f"{agent.url}?events=leader")
+        for text in texts:
+            expect(lambda: sum(text in line for line in browser.texts("#changes .what")), 1, f"lines with {text!r}")
+
+
+@case(budget=120, needs="muster")
+def a_boot_restarts_the_time_of_each_member(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1", data=True).start()
+    other = cluster.add("muster", "n2", data=True).start(agent)
+    before = sample(agent, "at first", members=2)
+    for each in (agent, other):
+        each.send_signal(signal.SIGUSR1)  # saves the state, and unlike a leave it changes no status
+        each.wait_ended(30)
+        with contextlib.closing(sqlite3.connect(state_of(each))) as db, db:
+            check_equal(db.execute("UPDATE service_state SET boot_id = x'00'").rowcount, 1, "the saved boot IDs")
+    booted = timestamp()
+    other.start()
+    for title in ("after the boot", "after a later restart"):
+        agent.start()
+        after = sample(agent, title, members=2)
+        times = [member["since"] for options in ((), ("--at", after.at))
+                 for member in agent.json("members", *options)["members"]]
+        times.append(agent.json("explain", "n2")["since"])
+        check(min(times) >= booted, f"{title} at {booted}: {times}")
+        check(max(each["since"] for each in agent.json("members", "--at", before.at)["members"]) < booted,
+              "the times before the boot")
+        agent.kill()

@@ -1,16 +1,17 @@
-// The history: followed as it is written, and shown as a list.
+// The history: polled for new changes, and shown as a list.
 import {ask, pause, pause_until_reconnect, seen} from "./agent.js";
 import {arrange, by_id, coalesced, el, set_text} from "./dom.js";
 import {id_of, state} from "./state.js";
 import {go_to_change, reload as reload_past} from "./time-travel.js";
 import {name_in, navigate, view} from "./view.js";
 import {bind_field} from "./widgets.js";
-import {events, is_internal, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
+import {is_internal, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
 
 const page = 1000;    // changes in one answer, at most
 const first = 3000;   // of the newest, to begin with
 const most = 20000;   // kept here
 const step = 100;     // shown at once
+const poll_ms = 500;
 
 let told = () => {};    // a change has come
 let limit = step;
@@ -55,9 +56,11 @@ export async function follow() {
         try {
             await catch_up();
             await load_past();
-            problem = "";
-            draw();
-            await listen();
+            if (problem) {
+                problem = "";
+                draw();
+            }
+            await pause(poll_ms);
         } catch (error) {
             problem = error.message;
             draw();
@@ -76,6 +79,8 @@ async function catch_up() {
     }
     if (head.newest < state.newest || head.oldest > state.newest + 1 || head.newest - state.newest > first)
         stale = true;
+    if (!stale && head.newest === state.newest && head.oldest === state.oldest)
+        return;
     state.oldest = head.oldest;
     let from = stale ? Math.max(head.oldest, head.newest - first + 1) : state.newest + 1;
     const changes = [];
@@ -89,47 +94,18 @@ async function catch_up() {
     state.newest = state.changes.at(-1)?.seq ?? head.newest;
     if (stale)
         items.clear();
+    else
+        changes.forEach((change) => told(change));
     stale = false;
     forget();
     told(null);
+    draw();
 }
 
 const forget = () => {
     if (state.changes.length > most)
         state.changes = state.changes.slice(-most);
 };
-
-// Until the connection is gone for good, nobody looks, or a change is missing.
-function listen() {
-    return new Promise((resolve) => {
-        const source = new EventSource(`v1/watch?from=${state.newest + 1}`);
-        const end = () => {
-            document.removeEventListener("visibilitychange", look);
-            source.close();
-            resolve(pause(500));
-        };
-        const look = () => document.hidden && end();
-        document.addEventListener("visibilitychange", look);
-        const hear = (event) => {
-            const change = JSON.parse(event.data);
-            if (change.seq === state.newest + 1)
-                return take(change);
-            stale = true;  // a gap, or another journal's number
-            end();
-        };
-        for (const name of events)
-            source.addEventListener(name, hear);
-        source.addEventListener("error", end);  // by itself it would go on in a journal that may be another
-    });
-}
-
-function take(change) {
-    state.changes.push(change);
-    state.newest = change.seq;
-    forget();
-    told(change);
-    draw();
-}
 
 async function show_more() {
     const here = chosen().length;
@@ -176,7 +152,7 @@ function chosen() {
     return state.changes.filter((change) => {
         if (is_internal(change) || (view.about && !is_about(change)))
             return false;
-        const is_of_kind = kind(change) === wanted || (wanted === "leader" && change.new_leader);
+        const is_of_kind = kind(change) === wanted || (wanted === "leader" && (change.new_leader || "voter_majority" in change));
         if (wanted === "trouble" ? !is_trouble(change) : wanted && !is_of_kind)
             return false;
         const text = words.length ? `${change.member ?? ""} ${sentence(change)} ${why(change)}`.toLowerCase() : "";

@@ -1,6 +1,9 @@
-// The page: asks the agent, and has the parts drawn. What is asked for, and how often:
-// the members as soon as they change, the history as it is written, who leads each second, the
-// rings when something moves, round trips now and then; and nothing while nobody looks.
+// The page: asks the agent, and has the parts drawn. It polls the history twice a second, the leader each
+// second, the members and the rings when something changes, and round trips now and then. It asks for nothing
+// while nobody looks.
+//
+// No request waits for a change. A browser opens at most six connections to an agent, and all its windows
+// share them, so a few streams or long polls would block every other request.
 import {ask, on_reconnect, pause, pause_until_reconnect, seen, while_seen} from "./agent.js";
 import * as cluster from "./cluster.js";
 import * as connection from "./connection.js";
@@ -55,6 +58,9 @@ function on_view() {
     time_travel.sync();
     if (ring_name !== view.ring) {
         ring_name = view.ring;
+        state.ring = null;
+        if (state.past)
+            Object.assign(state.past, {ring: null, ring_error: ""});
         ask_ring();
         ask_past_ring();
     }
@@ -87,9 +93,24 @@ async function repeat(source, turn) {
 
 // ---- what is asked ----
 
+// The newest change that the page knew when it last asked for the members.
+let members_seq = 0;
+
+// Waits for a new change. A few changes of the member list are not in the history, so the wait is limited.
+async function until_members_are_due(aborted) {
+    const end = performance.now() + (state.members.length > 500 ? 20000 : 2000);
+    while (members_seq === state.newest && performance.now() < end && !aborted.aborted && !connection.is_awaited("members"))
+        await pause(50);
+    members_seq = state.newest;
+}
+
 async function turn_members(aborted) {
-    const reply = await (connection.is_awaited("members") ? ask("v1/members", {aborted})
-        : ask(`v1/members?index=${state.index}&wait=20s`, {patience: 30, aborted}));
+    await until_members_are_due(aborted);
+    const reply = await ask("v1/members", {aborted});
+    const next = reply.members.length > 500 ? 1000 : 200;
+    const is_same = reply.index === state.index && JSON.stringify(reply.members) === JSON.stringify(state.members);
+    if (is_same && !connection.is_awaited("members"))
+        return next;
     state.members = reply.members;
     state.index = reply.index;
     // On a narrow screen, the details that the URL names are below the table.
@@ -98,7 +119,7 @@ async function turn_members(aborted) {
     state.known = true;
     ask_ring();
     draw();
-    return reply.members.length > 500 ? 1000 : 200;
+    return next;
 }
 
 async function turn_leader(aborted) {
@@ -129,6 +150,8 @@ async function ask_ring() {
         const name = view.ring;
         try {
             const reply = await ask(ring.path_of("v1/ring"));
+            if (name !== view.ring)
+                continue;
             state.ring = {...reply, heard_at: performance.now()};
             offer_rings();
             draw();
@@ -143,19 +166,19 @@ async function ask_ring() {
     ring_asked = false;
 }
 
-// The ring of the moment that is looked at.
+// The ring of the moment that is looked at. Only the reply to the last request counts.
+let last_past_ring = 0;
 async function ask_past_ring() {
     const {past} = state;
+    const request = ++last_past_ring;
     if (!past)
         return;
-    try {
-        past.ring = await ask(ring.path_of("v1/ring", {at: past.seq}));
-    } catch (error) {
-        past.ring = null;
-        past.ring_error = error.message;
-    }
-    if (state.past === past)
-        draw();
+    const result = await ask(ring.path_of("v1/ring", {at: past.is_time ? past.at : past.seq}))
+        .then((reply) => ({ring: reply}), (error) => ({ring: null, ring_error: error.message}));
+    if (request !== last_past_ring)
+        return;
+    Object.assign(past, result);
+    draw();
 }
 
 let ring_names = [];  // of all configured rings

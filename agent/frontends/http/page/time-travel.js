@@ -126,7 +126,7 @@ async function fetch_at_time(at) {
     const change = await fetch_change(seq);
     if (!change)
         throw refusal("The history has no such change.");
-    return {at, seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, leader, downtime, change};
+    return {at, is_time: true, seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, leader, downtime, change};
 }
 
 /**
@@ -250,11 +250,16 @@ export function go_to_time(time, action = {}) {
 }
 
 /**
- * Moves to the previous or the next change that the history lists.
+ * Moves to the previous or the next change that the history lists. In a view of a time, the previous one is
+ * the change that the banner names.
  * @param {number} direction -1 or 1.
  * @param {Action} [action]
  */
 export function step(direction, action = {}) {
+    if (direction < 0 && pending_seq === null && state.past?.is_time) {
+        go_to_change(state.past.seq, action);
+        return;
+    }
     const unlisted = new Set(state.changes.filter(is_internal).map((change) => change.seq));
     let seq = (pending_seq ?? state.past?.seq ?? state.newest + 1) + direction;
     while (unlisted.has(seq))
@@ -286,5 +291,5 @@ export function draw() {
         return;
     set_text(by_id("past-downtime"), state.past.downtime ? describe_downtime(state.past.downtime) : "");
     set_text(by_id("past-when"), describe_past());
-    by_id("past-earlier").toggleAttribute("disabled", state.past.seq <= state.oldest);
+    by_id("past-earlier").toggleAttribute("disabled", state.past.seq - (state.past.is_time ? 0 : 1) < state.oldest);
 }
