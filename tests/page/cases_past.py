@@ -65,10 +65,10 @@ def leader_words(name, term) -> str:
 
 
 def answers(agent):
-    """Returns what `muster leader`, `muster members` and /v1/ring say. The first fails if there is no leader."""
+    """Returns what `muster leader`, `members` and `ring show` say. The first fails if there is no leader."""
     leader = loads(agent.cli("leader", "--json").stdout)
     return (leader_words(leader["leader"], leader["term"]), statuses_in(agent.json("members")),
-            ask(agent, "v1/ring")["fingerprint"])
+            agent.json("ring", "show")["fingerprint"])
 
 
 def sample(agent, title, has_leader=True, failed=(), members=3) -> Sample:
