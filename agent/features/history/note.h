@@ -10,16 +10,17 @@
 
 namespace muster::history {
 
+// These numbers are stored on disk.
+enum class NoteKind : std::uint8_t {
+    Starting,  // precedes each Kind::Start, so that no note outlasts its run
+    Leader,    // the agent reports `leader` from now on
+    Stopped,   // the agent has exited without a crash
+    Looked,    // it is no longer looking for its cluster (is_looking())
+    Resumed,   // it was frozen for `stall`, until now
+};
+
 struct Note {
-    // These numbers are stored on disk.
-    enum class Kind : std::uint8_t {
-        Starting,  // precedes each Kind::Start, so that no note outlasts its run
-        Leader,    // the agent reports `leader` from now on
-        Stopped,   // the agent has exited without a crash
-        Looked,    // it is no longer looking for its cluster (is_looking())
-        Resumed,   // it was frozen for `stall`, until now
-    };
-    Kind kind = Kind::Starting;
+    NoteKind kind = NoteKind::Starting;
     Bytes leader = {};       // empty if there is none
     std::uint64_t term = 0;  // 0 without voters
     Duration stall = {};
@@ -28,7 +29,7 @@ struct Note {
     bool operator==(const Note&) const = default;
 };
 
-// The fingerprint of a PastRing before Note::Kind::Looked, when every ring is empty.
+// The fingerprint of a PastRing before NoteKind::Looked, when every ring is empty.
 inline constexpr std::uint64_t ring_not_built = 0;
 
 }  // namespace muster::history

@@ -6,6 +6,7 @@
 namespace muster::journal {
 
 using history::Note;
+using history::NoteKind;
 using store::Database;
 using store::Statement;
 
@@ -18,9 +19,9 @@ StoredNote note_from(const Statement& row) {
     StoredNote note;
     note.next = from_column(row.number(0));
     note.wall_ns = row.number(1);
-    note.kind = static_cast<Note::Kind>(row.number(2));
+    note.kind = static_cast<NoteKind>(row.number(2));
     note.leader = row.bytes(3);
-    if (note.kind == Note::Kind::Resumed)
+    if (note.kind == NoteKind::Resumed)
         note.stall = Duration(row.number(4));
     else
         note.term = from_column(row.number(4));
@@ -31,7 +32,7 @@ bool insert_note(Database& db, const Note& note, std::uint64_t next) {
     Statement row(db.get(), "INSERT INTO leaders VALUES (NULL, ?1, ?2, ?3, ?4, ?5)");
     row.bind(1, to_column(next)).bind(2, note.wall_ns);
     row.bind(3, static_cast<std::int64_t>(note.kind)).bind(4, note.leader);
-    row.bind(5, note.kind == Note::Kind::Resumed ? note.stall.count() : to_column(note.term));
+    row.bind(5, note.kind == NoteKind::Resumed ? note.stall.count() : to_column(note.term));
     return row.run();
 }
 
@@ -39,9 +40,9 @@ bool insert_note(Database& db, const Note& note, std::uint64_t next) {
 // therefore outlast its run. This adds the notes of that run's start, so that no view has to search
 // the changes for it.
 bool note_unnoted_start(Database& db) {
-    NoteCursor notes(db, {Note::Kind::Starting, Note::Kind::Leader, Note::Kind::Stopped});
+    NoteCursor notes(db, {NoteKind::Starting, NoteKind::Leader, NoteKind::Stopped});
     const std::optional<StoredNote> last = notes.read();
-    if (!last || last->kind != Note::Kind::Leader)
+    if (!last || last->kind != NoteKind::Leader)
         return !notes.failed();
     Statement start(db.get(),
                     "SELECT seq, wall FROM changes WHERE seq >= ?1 AND kind = ?2"
@@ -50,18 +51,18 @@ bool note_unnoted_start(Database& db) {
     if (!start.step())
         return !start.failed();
     const std::uint64_t seq = from_column(start.number(0));
-    return insert_note(db, {.kind = Note::Kind::Starting, .wall_ns = start.number(1)}, seq) &&
-           insert_note(db, {.kind = Note::Kind::Looked, .wall_ns = start.number(1)}, seq + 1);
+    return insert_note(db, {.kind = NoteKind::Starting, .wall_ns = start.number(1)}, seq) &&
+           insert_note(db, {.kind = NoteKind::Looked, .wall_ns = start.number(1)}, seq + 1);
 }
 
 }  // namespace
 
-NoteCursor::NoteCursor(Database& db, std::initializer_list<Note::Kind> kinds, std::uint64_t last)
+NoteCursor::NoteCursor(Database& db, std::initializer_list<NoteKind> kinds, std::uint64_t last)
     : has_table_(has_table(db, "leaders")) {
     if (!has_table_.value_or(false))
         return;
     std::uint64_t bits = 0;
-    for (const Note::Kind kind : kinds)
+    for (const NoteKind kind : kinds)
         bits |= std::uint64_t{1} << static_cast<unsigned>(kind);
     rows_.emplace(db.get(),
                   "SELECT seq, wall, state, leader, term FROM leaders"
@@ -79,7 +80,7 @@ bool write_note(Database& db, const Note& note, std::uint64_t next) {
     if (!db.run("CREATE TABLE IF NOT EXISTS leaders (id INTEGER PRIMARY KEY, seq INTEGER NOT NULL,"
                 " wall INTEGER NOT NULL, state INTEGER NOT NULL, leader BLOB NOT NULL,"
                 " term INTEGER NOT NULL)") ||
-        (note.kind == Note::Kind::Starting && !note_unnoted_start(db)) ||
+        (note.kind == NoteKind::Starting && !note_unnoted_start(db)) ||
         !insert_note(db, note, next)) {
         return false;
     }

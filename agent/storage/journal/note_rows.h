@@ -26,8 +26,8 @@ struct StoredNote : history::Note {
 class NoteCursor {
 public:
     // Skips the notes that come after change `last`.
-    NoteCursor(store::Database& db, std::initializer_list<history::Note::Kind> kinds,
-               std::uint64_t last = std::numeric_limits<std::int64_t>::max());
+    NoteCursor(store::Database& db, std::initializer_list<history::NoteKind> kinds,
+               std::uint64_t last = std::uint64_t{std::numeric_limits<std::int64_t>::max()});
 
     // Returns nullopt at the end, or on failure.
     std::optional<StoredNote> read();

@@ -104,7 +104,7 @@ TEST_CASE("JournalDb: a past view costs the same however long ago the leader cha
         History journal;
         Batch first;
         first.changes = {about(Kind::Start), join("x")};
-        first.notes = {{0, {}}, {1, {history::Note::Kind::Leader, "x"}}};
+        first.notes = {{0, {}}, {1, {history::NoteKind::Leader, "x"}}};
         REQUIRE(journal.db->append(first));
         for (std::size_t i = 0; i < thousands; ++i)
             journal.retag(1000);

@@ -13,7 +13,7 @@ namespace {
 
 struct PastJournal {
     using Kind = history::Kind;
-    using NoteKind = history::Note::Kind;
+    using NoteKind = history::NoteKind;
     static constexpr std::int64_t second = 1'000'000'000;
 
     // These return the number of the newest change.
