@@ -31,6 +31,7 @@ Change missed_leave(const MemberEntry& before, const Change& join) {
     Change leave = implied_leave(before, join);
     leave.cause = swim::to_string(swim::CauseKind::Left);
     leave.by.clear();
+    leave.number = 0;  // a mark (marks.h) belongs to the join
     return leave;
 }
 
