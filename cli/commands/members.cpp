@@ -469,12 +469,13 @@ void add_member_commands(CommandTable& table) {
                          R"(JSON: {"tags": {"role":"web"}})"});
     table.add<ChangeTags, true>({"tags set", Topic::Members, "Add or change tags",
                                  "tags set role=web zone=eu-1",
-                                 "Prints all resulting tags. With a data directory, a tag that the "
-                                 "configuration does not set normally survives a restart.\n\n"
+                                 "Prints all resulting tags. With a data directory, the change "
+                                 "survives a restart, unless you edit that tag in the "
+                                 "configuration.\n\n"
                                  R"(JSON: {"tags": {"role":"web"}, "index":42})"});
     table.add<ChangeTags, false>({"tags remove", Topic::Members, "Remove tags", "tags remove zone",
-                                  "Prints all resulting tags. A tag that the configuration sets "
-                                  "returns at the next start.\n\n"
+                                  "Prints all resulting tags. With a data directory, a configured "
+                                  "tag stays removed until you edit it in the configuration.\n\n"
                                   R"(JSON: {"tags": {"role":"web"}, "index":42})"});
     table.add_alias("delete");
     table.add<EstimateRtt>(

@@ -93,14 +93,14 @@ def event_over_a_crash(run, seeds):
 
 
 @case(budget=60)
-def tags_set_live_survive_and_configured_ones_win(run):
+def tags_set_live_survive_a_restart_with_the_same_configuration(run):
     cluster = run.cluster()
     agent = cluster.add("muster", tags={"role": "web"}, data=True).start()
     agent.rpc.tags({"role": "db", "live": "yes"}, [])
     wait_until(lambda: stored(agent, "select count(*) from live_tags") == [(2,)], 10, "the tags stored")
     agent.kill()
     agent.start()
-    check_equal(agent.table()[agent.name][3], {"role": "web", "live": "yes"}, "its tags after the restart")
+    check_equal(agent.table()[agent.name][3], {"role": "db", "live": "yes"}, "its tags after the restart")
 
 
 @case(budget=30)

@@ -13,9 +13,11 @@ namespace muster {
 
 // An instance replaces a live tag with the same name.
 cluster::Tags Features::initial_tags(const NodeConfig& config) {
+    const cluster::Tags replaced =
+        cluster::without_keys(services::reserved_names(config.services), config.tags);
     return tags_at_start(
         config.tags,
-        cluster::without_keys(config.snapshot.live_tags, services::reserved_names(config.services)),
+        cluster::without_keys(tags_after_restart(config.snapshot, config.tags), replaced),
         ElectionDriver::longest_muster_tag(config.election),
         roster_at_start(config, config.services).tagged());
 }

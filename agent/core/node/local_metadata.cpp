@@ -61,6 +61,11 @@ void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Ta
     announce(now, request, swim::DirectCopies::IfIdle, effects);
 }
 
+void LocalMetadata::set_configured_tags(const cluster::Tags& tags) {
+    if (std::exchange(configured_tags_, tags) != tags)
+        snapshot_tracker_.mark_self_dirty();  // see save_tags()
+}
+
 bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
     bool is_due = false;
     for (const auto& feature : features_.all())

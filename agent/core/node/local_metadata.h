@@ -36,7 +36,7 @@ public:
     // Replaces the tags. REQUIRES: validate() returns no error.
     void set_tags(TimePoint now, RequestId request, const cluster::Tags& tags, Effects& effects);
     // Records the tags of a reloaded configuration. The current tags do not change.
-    void set_configured_tags(const cluster::Tags& tags) { configured_tags_ = tags; }
+    void set_configured_tags(const cluster::Tags& tags);
     // Broadcasts the changes of the features' tags that are due, and returns true if so.
     bool announce_due(TimePoint now, Effects& effects);
     // Replaces the value of the muster tag. Returns true if it changed. During the quiet period

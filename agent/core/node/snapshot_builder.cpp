@@ -13,7 +13,7 @@ SnapshotDelta build_snapshot(const SnapshotSources& node,
     saved.left = node.has_left || !node.left_behind.empty();
     saved.clocks = node.cluster.clocks();
     saved.coordinate = node.coordinates.find(node.self.name);
-    saved.live_tags = live_tags(node.metadata.configured_tags(), node.metadata.tags());
+    save_tags(node.metadata.configured_tags(), node.metadata.tags(), saved);
     saved.drained_until = node.metadata.drained_until();
     saved.failures_settled_before = node.missing.settled_before();
     saved.events = node.cluster.saved_events();

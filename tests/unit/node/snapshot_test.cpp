@@ -110,16 +110,19 @@ TEST_CASE("restore_members: keeps the most recent members when over the limit") 
     CHECK(restored.forgotten == std::vector<Bytes>{"old"});
 }
 
-TEST_CASE("tags_at_start: tags set at runtime survive unless the configuration sets them") {
-    const cluster::Tags before{{"role", "web"}, {"zone", "a"}};
+TEST_CASE("tags_after_restart: gives the same tags as a reload") {
+    const cluster::Tags before{{"role", "web"}, {"zone", "a"}, {"rack", "1"}};
     const cluster::Tags current{{"role", "web"}, {"zone", "b"}, {"build", "7"}};
-    const cluster::Tags live = live_tags(before, current);
-    CHECK(live == cluster::Tags{{"zone", "b"}, {"build", "7"}});
-    // Start with the same configuration, a changed one, and an empty one.
-    CHECK(tags_at_start(before, live) ==
-          cluster::Tags{{"role", "web"}, {"zone", "a"}, {"build", "7"}});
-    CHECK(tags_at_start({{"build", "8"}}, live) == cluster::Tags{{"zone", "b"}, {"build", "8"}});
-    CHECK(tags_at_start({}, live) == live);
+    Snapshot saved;
+    save_tags(before, current, saved);
+    CHECK(saved.live_tags == cluster::Tags{{"zone", "b"}, {"build", "7"}});
+    CHECK(tags_after_restart(saved, before) == current);
+    const cluster::Tags edited{{"zone", "c"}, {"rack", "2"}, {"build", "8"}};
+    CHECK(tags_after_restart(saved, edited) == edited);
+    CHECK(tags_after_restart(saved, {}) == cluster::Tags{{"build", "7"}});
+    saved.overridden_tags.clear();  // older versions did not save them
+    CHECK(tags_after_restart(saved, before) ==
+          cluster::Tags{{"role", "web"}, {"zone", "a"}, {"rack", "1"}, {"build", "7"}});
 }
 
 TEST_CASE("tags_after_reload: changes only the tags that changed in the configuration") {
@@ -136,8 +139,8 @@ TEST_CASE("tags_after_reload: changes only the tags that changed in the configur
 
 TEST_CASE("tags_at_start: drops runtime tags that do not fit with the configured tags") {
     const cluster::Tags configured{{"role", Bytes(300, 'x')}};
-    const cluster::Tags live{{"note", Bytes(300, 'y')}};
-    CHECK(tags_at_start(configured, live) == configured);
+    const cluster::Tags wanted{{"role", Bytes(300, 'x')}, {"note", Bytes(300, 'y')}};
+    CHECK(tags_at_start(configured, wanted) == configured);
 }
 
 // ---- a whole node ----
