@@ -54,6 +54,7 @@ add_library(muster_agent STATIC
     runtime/address_watch.cpp
     runtime/command_calls.cpp
     runtime/data_writer.cpp
+    runtime/boot_id.cpp
     runtime/discovery.cpp
     runtime/event_loop.cpp
     runtime/event_recorder.cpp

@@ -9,10 +9,11 @@ namespace muster {
 
 // Sets `checks` and `service_counter` of `node.snapshot` to the state to continue from. That state
 // is empty after a reboot or a rename. After an upgrade from a version that saved no checks, it
-// comes from the journal. `checks` always gets a value, with the current boot ID, so this
-// also sets `has_rebooted`.
+// comes from the journal. `checks` always gets a value, with the kernel's `boot_id`.
 //
-// Blocks on the disk. REQUIRES: the journal is open and this run has recorded nothing.
-void load_saved_checks(NodeConfig& node, const journal::Journal& journal, os::Clock& clock);
+// Blocks on the disk. REQUIRES: `has_rebooted` is set, the journal is open, and this run has
+// recorded nothing.
+void load_saved_checks(NodeConfig& node, const Bytes& boot_id, const journal::Journal& journal,
+                       os::Clock& clock);
 
 }  // namespace muster
