@@ -29,7 +29,9 @@ public:
     void members_at(const history::PointInTime& when,
                     std::function<void(const Result<history::PastSnapshot>&)> done) override;
     history::LiveStatus live(const Bytes& member) const override;
-    bool has_view() const override { return journal_.has_view(); }
+    std::optional<std::uint64_t> paused_at() const override {
+        return journal_.lacks_member_news() ? std::optional(journal_.start_seq()) : std::nullopt;
+    }
     std::optional<history::Change> request_unfenced_leader() override;
 
 private:

@@ -116,14 +116,14 @@ TEST_CASE("Ring: an agent that reaches no seed has no ring until another member 
     CHECK(sim.run_until([&] { return in_ring(sim, 0, 1); }, 1s));
 }
 
-TEST_CASE("Ring: an agent with no member to join uses itself after a delay") {
+TEST_CASE("Ring: a new agent whose seed stays down owns no key") {
     Sim sim{1};
     sim.add();
     sim.add();
     sim.set_seeds(0, {1});
     sim.boot(0);
-    sim.run_for(11s);
-    CHECK(used(sim, 0).members().size() == 1);
+    sim.run_for(1min);
+    CHECK(used(sim, 0).members().empty());
 }
 
 TEST_CASE("Ring: all agents have the same ring once membership is stable") {

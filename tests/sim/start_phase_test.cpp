@@ -40,7 +40,8 @@ TEST_CASE("StartPhase: each situation serves what the manual says") {
         CHECK(served_by_first(sim) == at_first);
         CHECK(has_ring() == has_view(sim.node(0).start_phase()));
         sim.run_for(startup_period);
-        CHECK(has_ring());
+        CHECK(has_ring() == has_view(phase));
+        CHECK(sim.leader(0).self == has_view(phase));
         CHECK(served_by_first(sim) == later);
         sim.run_for(1min);
         CHECK(served_by_first(sim) == later);
@@ -271,6 +272,48 @@ TEST_CASE("StartPhase: a first host without seeds becomes ready after its member
     sim.boot(0);
     REQUIRE(sim.node(0).member_count() == 1);
     CHECK(seconds_until_ready(sim) == 10);
+}
+
+TEST_CASE("StartPhase: a host that has forgotten its peers is not new") {
+    Sim sim{1, with_disks()};
+    form_pair(sim, {0, 1});
+    shut_down(sim, 1);
+    sim.force_leave(0, sim.name(1), /*prune=*/true);
+    sim.run_for(1min);
+    start_again(sim, "restart");  // this makes the prune durable
+    sim.run_for(1min);
+    start_again(sim, GENERATE("shutdown", "reset", "restart"));
+    REQUIRE(sim.node(0).member_count() == 1);
+    CHECK(seconds_until_ready(sim) == 10);
+    CHECK(sim.leader(0).self);
+}
+
+TEST_CASE("StartPhase: a new host never names itself before it has met its cluster") {
+    Sim sim{GENERATE(from_range(seeds(2))), with_disks()};
+    const Hosts hosts{sim.add(), sim.add()};
+    sim.set_seeds(0, {hosts[1]});
+    sim.boot(0);
+    CHECK_FALSE(sim.leader(0).leader);
+    CHECK_FALSE(sim.run_until([&] { return sim.leader(0).leader.has_value(); }, 1min));
+    sim.boot(1);
+    REQUIRE(sim.run_until([&] { return has_view(sim.node(0).start_phase()); }, 1min));
+    CHECK(sim.leader(0).self);
+}
+
+TEST_CASE("StartPhase: a start applies only what has changed in the configured tags") {
+    Sim sim{1, with_disks()};
+    sim.config(sim.add()).tags = {{"role", "primary"}, {"zone", "a"}, {"rack", "1"}};
+    sim.boot(0);
+    const cluster::Tags changed{{"role", "standby"}, {"rack", "1"}, {"build", "7"}};
+    REQUIRE(sim.set_tags(0, changed));
+    for (const char* how : {"restart", "shutdown", "kill"}) {
+        sim.run_for(5s);
+        start_again(sim, how);
+        CHECK(sim.node(0).tags() == changed);
+    }
+    sim.config(0).tags = {{"role", "witness"}, {"zone", "b"}};
+    start_again(sim, "restart");
+    CHECK(sim.node(0).tags() == cluster::Tags{{"role", "witness"}, {"zone", "b"}, {"build", "7"}});
 }
 
 TEST_CASE("StartPhase: a join that reaches no member does not end the wait") {

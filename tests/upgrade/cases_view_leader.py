@@ -16,7 +16,7 @@ def check_last_claim(run: Run, leading: Programs, following: Programs) -> None:
     claims = Path(cluster.directory, "claims")
     claims.touch()
     config = hook("role", "unfenced-leader",
-                  shell=f'[ $MUSTER_LEADER != $MUSTER_SELF ] || echo $MUSTER_SELF >>{claims}')
+                  shell=f'[ "$MUSTER_LEADER" != $MUSTER_SELF ] || echo $MUSTER_SELF >>{claims}')
     # The longer timeout makes sure that only the follower reaches a verdict, so the leader sees no join.
     leader = use(cluster.add("muster", "a", host=world.hosts[0], data=True, profile="lan",
                              config="swim.suspicion_mult = 10\n" + config), leading)

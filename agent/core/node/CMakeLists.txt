@@ -26,5 +26,6 @@ add_library(muster_node STATIC
     snapshot_builder.cpp
     snapshot_tracker.cpp
     stand_in.cpp
+    start_origin.cpp
     start_phase.cpp)
 target_link_libraries(muster_node PUBLIC muster_cluster muster_data muster_election muster_hosts muster_kv muster_locks muster_remote muster_ring muster_services muster_swim)

@@ -38,6 +38,7 @@ public:
     bool note_reached(const Endpoint& seed);
     // Records a member that the cluster layer no longer lists, so that it stays known.
     void note_reaped(BytesView name, const Endpoint& address);
+    bool has_reaped() const { return !reaped_.empty(); }
     // Records that the node has joined a cluster that did not know it.
     void note_move() { reaped_.clear(); }
 

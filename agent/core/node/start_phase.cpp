@@ -18,6 +18,25 @@ struct PhaseRules {
     StartPhase after_timeout;
 };
 
+bool is_new(StartOrigin origin) {
+    return origin == StartOrigin::New || origin == StartOrigin::Invited;
+}
+
+// Returns the phase of a node that is still looking, and has no seed to wait for.
+StartPhase without_seeds(StartPhase phase, StartOrigin origin) {
+    switch (origin) {
+        case StartOrigin::Invited:  // its cluster finds it even without a seed
+            return phase;
+        case StartOrigin::LastToStop:  // seeds are not the only way back
+        case StartOrigin::Member:
+            return StartPhase::Returning;
+        case StartOrigin::New:
+        case StartOrigin::Survivor:
+            break;
+    }
+    return StartPhase::NewCluster;
+}
+
 // StartEvent::StateMerged leads from every phase to Joined. The origin affects only the other
 // transitions.
 PhaseRules rules_of(StartPhase phase, StartOrigin origin = StartOrigin::New) {
@@ -25,23 +44,21 @@ PhaseRules rules_of(StartPhase phase, StartOrigin origin = StartOrigin::New) {
     // A node that has lost sight of its peers cannot know what they have stored.
     const Phase after_wait =
         origin == StartOrigin::Member ? Phase::AloneAfterRestart : Phase::NewCluster;
-    // A node that has been in a cluster stops waiting, or the first host to boot after a power cut
-    // would never become ready. A new node must not, because its empty view would pass for the
-    // cluster's.
-    const bool is_new = origin == StartOrigin::New;
     switch (phase) {
+        // A node that has been in a cluster stops waiting, or the first host to boot after a power
+        // cut would never become ready. A new node must not, because its empty view would pass for
+        // the cluster's.
         case Phase::Searching:
-            return {
-                .knowledge = Knowledge::Nothing,
-                .after_no_seeds = expects_members(origin) ? Phase::Returning : Phase::NewCluster,
-                .after_timeout = is_new ? Phase::Unanswered : Phase::AloneAfterRestart};
+            return {.knowledge = Knowledge::Nothing,
+                    .after_no_seeds = without_seeds(phase, origin),
+                    .after_timeout = is_new(origin) ? Phase::Unanswered : Phase::AloneAfterRestart};
         case Phase::Returning:
             return {.knowledge = Knowledge::Nothing,
                     .after_no_seeds = phase,
                     .after_timeout = after_wait};
         case Phase::Unanswered:
             return {.knowledge = Knowledge::Itself,
-                    .after_no_seeds = Phase::NewCluster,
+                    .after_no_seeds = without_seeds(phase, origin),
                     .after_timeout = phase};
         case Phase::AloneAfterRestart:
             return {
@@ -54,11 +71,6 @@ PhaseRules rules_of(StartPhase phase, StartOrigin origin = StartOrigin::New) {
 }
 
 }  // namespace
-
-// Seeds are not the only way back.
-bool expects_members(StartOrigin origin) {
-    return origin == StartOrigin::Member || origin == StartOrigin::LastToStop;
-}
 
 StartPhase next_phase(StartPhase phase, StartEvent event, StartOrigin origin) {
     switch (event) {
@@ -82,6 +94,14 @@ bool has_view(StartPhase phase) {
 
 bool knows_cluster(StartPhase phase) {
     return rules_of(phase).knowledge == Knowledge::Cluster;
+}
+
+bool awaits_members(StartPhase phase, StartOrigin origin) {
+    return is_looking(phase) && origin != StartOrigin::Survivor;
+}
+
+bool is_newcomer(StartPhase phase, StartOrigin origin) {
+    return is_new(origin) && !has_view(phase);
 }
 
 }  // namespace muster

@@ -16,10 +16,11 @@ enum class StartPhase : std::uint8_t {
     Joined,             // has merged another member's state, including its Lamport clocks
 };
 
-// What the node knows of its cluster from its previous run.
+// What the node knows of its cluster from its previous run (see start_origin.h).
 enum class StartOrigin : std::uint8_t {
-    New,         // knows no other member
-    Survivor,    // knows that all other members are gone (see knows_who_is_gone())
+    New,         // has never known another member
+    Invited,     // is new too, but knows that its cluster exists
+    Survivor,    // knows that all other members are gone
     LastToStop,  // was alone when it stopped, but knows members that may have returned since
     Member,      // was with other members when it stopped
 };
@@ -30,8 +31,6 @@ enum class StartEvent : std::uint8_t {
     StateMerged,  // a push/pull with another member is complete, whichever side began it
 };
 
-// Returns true if a node of this origin waits for other members even without seeds.
-bool expects_members(StartOrigin origin);
 // Returns the phase that follows an event. Every run begins in StartPhase::Searching.
 StartPhase next_phase(StartPhase phase, StartEvent event, StartOrigin origin);
 
@@ -42,5 +41,10 @@ bool is_looking(StartPhase phase);
 bool has_view(StartPhase phase);
 // Returns true if the node knows who runs in its cluster, and so whether that has voters.
 bool knows_cluster(StartPhase phase);
+// Returns true while the node looks for its cluster, unless it knows that the members are gone.
+// What it says about members and the leader may then change without a member event.
+bool awaits_members(StartPhase phase, StartOrigin origin);
+// Returns true while the node has never known another member, and still expects to meet one.
+bool is_newcomer(StartPhase phase, StartOrigin origin);
 
 }  // namespace muster

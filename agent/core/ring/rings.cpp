@@ -5,7 +5,7 @@
 
 namespace muster::ring {
 
-Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) : start_time_(start_time) {
+Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) {
     if (settings.empty())
         settings.emplace_back();
     for (RingSettings& each : settings)
@@ -43,7 +43,6 @@ void Rings::on_join_finished() {
 }
 
 void Rings::tick(TimePoint now, std::vector<Change>& ring_changes) {
-    waiting_for_join_ = waiting_for_join_ && now < start_time_ + startup_period;
     if (waiting_for_join_)
         return;
     for (Tracker& tracker : trackers_)
@@ -52,7 +51,7 @@ void Rings::tick(TimePoint now, std::vector<Change>& ring_changes) {
 
 TimePoint Rings::next_deadline() const {
     if (waiting_for_join_)
-        return start_time_ + startup_period;
+        return never;
     TimePoint next = never;
     for (const Tracker& tracker : trackers_)
         next = std::min(next, tracker.next_deadline());

@@ -24,11 +24,11 @@ public:
                        const cluster::Tags& tags, bool drained);
     // See Tracker::note_instance(). `member` is null once the member is no longer listed.
     void update_address(BytesView name, const Endpoint* member, const cluster::Tags& tags);
-    // Keeps all rings empty until on_join_finished() is called or startup_period has passed. An
-    // agent that has not joined yet knows only itself and would otherwise own every key.
+    // Keeps all rings empty until on_join_finished() is called. An agent that has not joined yet
+    // knows only itself and would otherwise own every key.
     void wait_for_join() { waiting_for_join_ = true; }
     bool waits_for_join() const { return waiting_for_join_; }
-    // Call when this agent's first join has succeeded or failed, or if there is no member to join.
+    // Call when this agent has a view of its cluster, and at its first join.
     void on_join_finished();
 
     void tick(TimePoint now, std::vector<Change>& ring_changes);
@@ -41,7 +41,6 @@ public:
 
 private:
     std::vector<Tracker> trackers_;
-    TimePoint start_time_;
     bool waiting_for_join_ = false;
 };
 

@@ -19,6 +19,7 @@ public:
     struct View {
         Bytes leader;  // empty with voters, and while the agent looks for its cluster
         bool is_self = false;
+        bool is_leaving = false;  // this agent is; never set with voters
     };
 
     // Starts recording `unfenced-leader`, beginning with the current leader.
@@ -47,6 +48,7 @@ private:
     std::optional<Bytes> annotated_;  // nullopt until the first leader, which is not a change
     Bytes recorded_;
     bool has_join_ = false;  // since the last poll()
+    bool has_reported_no_leader_ = false;
     std::uint64_t refutations_ = 0;
 };
 

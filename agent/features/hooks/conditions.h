@@ -32,6 +32,7 @@ struct Conditions {
     bool has_fresh_leader = false;     // Quorum::has_fresh_leader()
     bool voters_seem_alive = false;    // the member list does not rule out a quorum
     bool majority = false;             // at least half of the known members are alive
+    bool lacks_view = false;           // the opposite of has_view() in start_phase.h
     // The agent still looks for its cluster and remembers no member, so `majority` proves nothing.
     bool knows_no_cluster = false;
     // No member has responded recently, so `majority` may be stale. It will soon be clear.
@@ -39,9 +40,9 @@ struct Conditions {
     bool has_suspects = false;
     // Returns true if this member is live, or is only held out.
     std::function<bool(BytesView)> is_live = [](BytesView) { return true; };
-    bool has_view = true;         // false while there are history::UnreachedMembers
-    bool is_starting = false;     // it has run for less than startup_period
-    bool awaits_address = false;  // its host has no address yet
+    bool lacks_member_news = false;  // see Journal::lacks_member_news()
+    bool is_starting = false;        // it has run for less than startup_period
+    bool awaits_address = false;     // its host has no address yet
     bool is_leaving = false;
     bool journal_fails = false;
     Line line = {};

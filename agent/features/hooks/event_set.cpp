@@ -142,7 +142,7 @@ bool EventSet::awaits(const history::Change& change) const {
            (has_service_events && history::is_member_event(change.kind));
 }
 
-bool EventSet::needs_view() const {
+bool EventSet::follows_members() const {
     const auto kinds = history::all_kinds();
     return std::any_of(kinds.begin(), kinds.end(), [this](const KindInfo& info) {
         return (history::is_member_event(info.kind) || history::is_service_event(info.kind)) &&

@@ -35,8 +35,8 @@ public:
     bool selects(const history::Change& change) const;
     // Returns true if the set contains this change, or an event that the journal derives from it.
     bool awaits(const history::Change& change) const;
-    // Returns true if it has member or service events, and so waits for history::UnreachedMembers.
-    bool needs_view() const;
+    // Returns true if it has member or service events, and so waits for news of the members.
+    bool follows_members() const;
     // Returns true if its hook or watch may keep a member list, or selects `gap`. Only these run
     // for a resync. Another script may ignore MUSTER_EVENT, and would fence or deploy the live
     // members.

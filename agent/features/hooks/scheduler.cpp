@@ -95,8 +95,8 @@ struct Scheduler::HookState {
         stats.name = spec.name;
     }
 
-    bool awaits_view(const Conditions& conditions) const {
-        return !conditions.has_view && queue.spec().on.needs_view();
+    bool awaits_member_news(const Conditions& conditions) const {
+        return conditions.lacks_member_news && queue.spec().on.follows_members();
     }
     bool needs_quorum() const { return queue.spec().only == Spec::Only::Quorum; }
     // Marks the unjudged service-downs whose instance comes up in one of `changes`.
@@ -198,7 +198,7 @@ void Scheduler::update(Timestamp timestamp, HookState& hook) const {
     const CircuitBreaker::State state = hook.breaker.state(timestamp.monotonic);
     Coordinator::Health health = Coordinator::Health::Working;
     if (is_stopping_ || conditions_.is_leaving || conditions_.journal_fails ||
-        hook.awaits_view(conditions_) || state == CircuitBreaker::State::Open) {
+        hook.awaits_member_news(conditions_) || state == CircuitBreaker::State::Open) {
         health = Coordinator::Health::Stopped;
     } else if (state == CircuitBreaker::State::HalfOpen || hook.cannot_start) {
         health = Coordinator::Health::Failing;
@@ -207,6 +207,8 @@ void Scheduler::update(Timestamp timestamp, HookState& hook) const {
 }
 
 void Scheduler::update_all(Timestamp timestamp, const Conditions& conditions) {
+    if (conditions.lacks_view || conditions_.lacks_view)
+        lacked_view_at_ = timestamp.monotonic;
     conditions_ = conditions;
     guard_.observe(timestamp.monotonic, conditions);
     for (const auto& hook : hooks_)
@@ -432,7 +434,8 @@ Scheduler::Verdict Scheduler::judge_run(TimePoint now, HookState& hook, std::uin
     if (!needs_large_side(only)) {
         if (may_run(only, conditions_))
             return Verdict::Run;
-        const TimePoint deadline = group.added + max_wait_for_leader;
+        // A new agent may turn out to lead, however late it reaches its cluster.
+        const TimePoint deadline = std::max(group.added, lacked_view_at_) + max_wait_for_leader;
         if (conditions_.leader_known || now >= deadline)
             return Verdict::Skip;
         hook.wait_deadline = deadline;
@@ -465,7 +468,7 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
     if (timestamp.monotonic < hook.backoff_until)
         return;
     hook.backoff_until = TimePoint::min();
-    if (hook.awaits_view(conditions)) {
+    if (hook.awaits_member_news(conditions)) {
         hook.wait_deadline = timestamp.monotonic + start_backoff;
         return;
     }

@@ -205,6 +205,7 @@ private:
     std::map<RunId, Running> running_;
     RunId last_run_ = 0;
     Conditions conditions_;  // the latest
+    TimePoint lacked_view_at_ = TimePoint::min();
     SplitGuard guard_;
     bool is_stopping_ = false;
     Random random_;

@@ -143,12 +143,12 @@ void Routes::start_watch() {
                 return on_changes_();
             if (journal_ != started->journal)
                 change_buffer_.clear();
-            change_buffer_.resume_at(started->from);
+            paused_at_ = started->paused ? std::optional(started->from) : std::nullopt;
+            next_change_ = paused_at_ ? started->newest + 1 : started->from;
+            change_buffer_.resume_at(next_change_);
             journal_ = started->journal;
             journal_oldest_ = started->oldest;
-            next_change_ = started->from;
-            watch_paused_ = started->paused;
-            if (watch_paused_) {  // only a new watch reports that the pause has ended
+            if (paused_at_) {  // only a new watch reports that the pause has ended
                 connections_.changes.stop_watch();
                 watching_ = false;
                 retry_watch_at_ = clock_.now() + std::chrono::milliseconds(200);

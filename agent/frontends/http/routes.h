@@ -94,8 +94,8 @@ public:
     const std::optional<history::ChangeRecord>& unfenced_leader() const { return unfenced_leader_; }
     // Returns true until the first attempt to start the watch has succeeded or failed.
     bool is_watch_starting() const { return watch_starting_; }
-    // See api::WatchReply::paused.
-    bool is_watch_paused() const { return watch_paused_; }
+    // Returns where a new stream begins while it has to wait (see api::WatchReply::paused).
+    std::optional<std::uint64_t> paused_at() const { return paused_at_; }
     const ChangeBuffer& change_buffer() const { return change_buffer_; }
     // Returns the journal's ID, or an empty string if it is not known yet.
     const Bytes& journal() const { return journal_; }
@@ -241,7 +241,7 @@ private:
     std::uint64_t next_change_ = 0;
     bool watch_needed_ = false;
     bool watch_starting_ = false;
-    bool watch_paused_ = false;
+    std::optional<std::uint64_t> paused_at_;
     bool watches_leader_ = false;
     bool watching_ = false;
     TimePoint retry_watch_at_{};

@@ -33,6 +33,7 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
     // Whether `next` has been checked against the range of existing changes.
     bool positioned = false;
     bool from_oldest = false;  // start at the oldest change, without reporting a gap
+    bool is_new = false;       // the client has named no position
     bool has_begun = false;    // the response's head has been sent
     bool sending = false;
     bool catching_up = false;  // a journal read is in flight
@@ -74,6 +75,7 @@ void SseStreams::add(Exchange& exchange, WatchQuery query) {
     stream->journal = std::move(query.journal);
     stream->next = query.from ? std::max<std::uint64_t>(1, *query.from) : routes_.next_change();
     stream->from_oldest = query.from == 0;
+    stream->is_new = !query.from;
     stream->owner = this;
     streams_.insert(stream);
     stream->request = exchange.release([stream] {
@@ -129,7 +131,11 @@ void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
     // The response waits for the watch, so that a client gets every change that follows its head.
     if (stream->request == nullptr || routes_.is_watch_starting())
         return;
+    const std::optional<std::uint64_t> paused_at =
+        stream->event_set.follows_members() ? routes_.paused_at() : std::nullopt;
     if (!std::exchange(stream->has_begun, true)) {
+        if (paused_at && stream->is_new)
+            stream->next = *paused_at;
         evhttp_send_reply_start(stream->request, 200, "OK");
         return send(stream, ": muster\n\n");
     }
@@ -147,7 +153,7 @@ void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
     const std::uint64_t oldest = buffer.oldest().value_or(routes_.next_change());
     if (stream->next == 0)
         stream->next = oldest;  // the client connected before the watch had started
-    if (routes_.is_watch_paused() && stream->event_set.needs_view() && text.empty())
+    if (paused_at && text.empty())
         return;
     if (stream->next < oldest || (!stream->positioned && stream->next > routes_.next_change())) {
         if (!text.empty())

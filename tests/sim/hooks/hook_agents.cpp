@@ -52,7 +52,7 @@ hooks::Conditions HookAgents::conditions(HostId host) const {
     hooks::Conditions current =
         hooks::conditions_of(sim_.node(host), now, now - run(host).started,
                              sim_.config(host).election->config.candidate, specs_);
-    current.has_view = run(host).unreached.empty();
+    current.lacks_member_news = sim_.node(host).awaits_members() || !run(host).unreached.empty();
     current.journal_fails = agents_.at(host)->is_disk_full;
     return current;
 }

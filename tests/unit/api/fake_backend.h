@@ -85,7 +85,7 @@ public:
 
     std::vector<FakeMember> table;
     std::uint64_t view_index = 1;
-    bool has_reached_members = true;
+    std::optional<std::uint64_t> start_of_pause;
     bool records_leader = false;
     std::optional<history::Change> unfenced_leader;
     Stats sections;
@@ -217,7 +217,7 @@ public:
     void members_at(const history::PointInTime& moment,
                     std::function<void(const Result<history::PastSnapshot>&)> done) override;
     history::LiveStatus live(const Bytes& member) const override;
-    bool has_view() const override { return has_reached_members; }
+    std::optional<std::uint64_t> paused_at() const override { return start_of_pause; }
     std::optional<history::Change> request_unfenced_leader() override {
         records_leader = true;
         return unfenced_leader;

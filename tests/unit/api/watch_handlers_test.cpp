@@ -380,13 +380,25 @@ TEST_CASE("watch: read-only clients and Serf's clients are allowed") {
 
 TEST_CASE("watch: only a watch of members waits until a restarted agent has reached them") {
     WatchFixture fixture;
-    fixture.backend.has_reached_members = false;
+    fixture.backend.start_of_pause = 5;
     fixture.write(10);
     CHECK(fixture.watch({.from = 9, .on = "member-failed"}) == Summaries{"j1 from 9"});
     CHECK(fixture.watch({.from = 9, .on = "user"}, 3) == Summaries{"j1 from 9", "9"});
-    fixture.backend.has_reached_members = true;
+    fixture.backend.start_of_pause.reset();
     fixture.write(10);
     CHECK(fixture.take_output() == Summaries{"10"});
+}
+
+TEST_CASE("watch: only a new watch that has to wait begins at the start of this run") {
+    WatchFixture fixture;
+    fixture.backend.start_of_pause = 9;
+    fixture.write(10);
+    CHECK(fixture.watch({.on = "member-failed"}) == Summaries{"j1 from 9"});
+    CHECK(fixture.watch({.on = "user"}, 3) == Summaries{"j1 from 11"});
+    fixture.backend.start_of_pause.reset();
+    fixture.write(10);
+    CHECK(fixture.take_output() == Summaries{"10"});
+    CHECK(fixture.watch({.on = "member-failed"}, 4) == Summaries{"j1 from 11"});
 }
 
 TEST_CASE("watch: only a watch that names unfenced-leader makes the agent record it") {
@@ -415,11 +427,11 @@ TEST_CASE("watch: only a new watch on unfenced-leader begins with the current le
         CHECK(fixture.watch({.on = "unfenced-leader", .limit = 1}) ==
               Summaries{"j1 from 8", "7", "done, next 8"});
     }
-    SECTION("after its pause") {
-        fixture.backend.has_reached_members = false;
+    SECTION("not after a pause, because it then gets the events of the whole run") {
+        fixture.backend.start_of_pause = 8;
         CHECK(fixture.watch({.on = "unfenced-leader,member-failed"}) == Summaries{"j1 from 8"});
-        fixture.backend.has_reached_members = true;
+        fixture.backend.start_of_pause.reset();
         fixture.write(10);
-        CHECK(fixture.take_output() == Summaries{"7", "10"});
+        CHECK(fixture.take_output() == Summaries{"10"});
     }
 }

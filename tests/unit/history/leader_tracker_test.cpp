@@ -27,6 +27,17 @@ TEST_CASE("LeaderTracker: records each leader once, and only on request") {
     CHECK_FALSE(tracker.poll({}, 0));
 }
 
+TEST_CASE("LeaderTracker: only an agent that leaves reports that nobody leads, and only once") {
+    LeaderTracker tracker;
+    tracker.request();
+    if (GENERATE(false, true))
+        REQUIRE(tracker.poll({"a", true}, 0));
+    CHECK_FALSE(tracker.poll({}, 0));
+    const LeaderTracker::View leaving{.leader = {}, .is_leaving = true};
+    CHECK(tracker.poll(leaving, 0).value().subject.empty());
+    CHECK_FALSE(tracker.poll(leaving, 0));
+}
+
 TEST_CASE("LeaderTracker: only the leader repeats itself after a join or a refutation") {
     const LeaderTracker::View view{"a", GENERATE(false, true)};
     LeaderTracker tracker;

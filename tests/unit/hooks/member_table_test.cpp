@@ -284,7 +284,7 @@ private:
     void run_hooks(double chance_to_finish) {
         write();
         const Scheduler::Actions actions =
-            scheduler_->tick(timestamp(), {.has_view = unreached_.empty()});
+            scheduler_->tick(timestamp(), {.lacks_member_news = !unreached_.empty()});
         take(actions);
         write();  // as in Dispatcher, outcomes are stored before a process starts
         for (const Scheduler::Start& start : actions.starts)

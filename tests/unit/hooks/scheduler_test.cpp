@@ -217,6 +217,15 @@ TEST_CASE("Scheduler: a leader-only hook waits for a leader and is skipped on fo
         CHECK(script.outcomes() == std::vector<std::string>{"h 1 done"});
         CHECK(script.status("h").skipped == 1);
     }
+    SECTION("the wait begins only when the agent has a view") {
+        script.conditions = {.lacks_view = true};
+        script.pass(2 * max_wait_for_leader);
+        CHECK(script.tick().empty());
+        script.conditions = {};
+        CHECK(script.tick().empty());
+        CHECK(script.outcomes().empty());
+        CHECK(script.wait_until_due() == max_wait_for_leader);
+    }
     SECTION("the wait for a leader times out") {
         CHECK(script.wait_until_due() == max_wait_for_leader);
         CHECK(script.tick().empty());

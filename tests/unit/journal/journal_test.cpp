@@ -509,9 +509,9 @@ TEST_CASE("Journal: after a restart, reconciles members once and writes only dif
     CHECK(world.journaling->next_deadline() == world.clock.now() + 10s);
     world.pass(10s - 1ns);
     CHECK(world.view_reads == 0);
-    CHECK_FALSE(world.journaling->has_view());
+    CHECK(world.journaling->lacks_member_news());
     world.pass(1ns);
-    CHECK(world.journaling->has_view());
+    CHECK_FALSE(world.journaling->lacks_member_news());
     CHECK(world.view_reads == 1);
     CHECK(world.journaling->next_deadline() == world.clock.now() + journal::Journal::write_timeout);
     world.await_write();

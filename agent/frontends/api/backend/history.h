@@ -1,6 +1,7 @@
 // What the local API needs to read the history and to explain a member's state.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 
@@ -23,8 +24,9 @@ public:
                             std::function<void(const Result<history::PastSnapshot>&)> done) = 0;
     // Returns the agent's current knowledge of a member.
     virtual history::LiveStatus live(const Bytes& member) const = 0;
-    // Returns false while there are history::UnreachedMembers. A write follows when that ends.
-    virtual bool has_view() const = 0;
+    // Returns the number of this run's `start` while watches on members must wait (see
+    // Journal::lacks_member_news()). Sessions get on_written() when that ends.
+    virtual std::optional<std::uint64_t> paused_at() const = 0;
     // Makes the history record `unfenced-leader` from now on. Returns an event that names the
     // current leader, unless there is none or this call has recorded it.
     virtual std::optional<history::Change> request_unfenced_leader() = 0;

@@ -17,8 +17,10 @@ namespace muster::api {
 
 namespace {
 
-bool is_watch_paused(const HistoryBackend& backend, const hooks::EventSet& events) {
-    return !backend.has_view() && events.needs_view();
+// Returns the number of this run's `start` if a watch of these events must wait.
+std::optional<std::uint64_t> watch_paused_at(const HistoryBackend& backend,
+                                             const hooks::EventSet& events) {
+    return events.follows_members() ? backend.paused_at() : std::nullopt;
 }
 
 // The watches of one connection.
@@ -109,7 +111,7 @@ bool Watches::send_change(Watch& watch, const history::Change& change) {
 
 void Watches::read_page(const std::shared_ptr<Watch>& watch) {
     if (watch->reading || caller_->sink().congested() ||
-        is_watch_paused(reader_->backend(), watch->events)) {
+        watch_paused_at(reader_->backend(), watch->events)) {
         return;
     }
     if (auto leader = std::exchange(watch->current_leader, std::nullopt)) {
@@ -173,13 +175,17 @@ void start_watch(ReadLimiter& reader, const WatchRequest& request, const Call<Wa
                                   events](const Result<history::Page>& page) {
         if (!page)
             return call.fail(page.error());
-        const std::uint64_t from = first_change(request.from, *page);
-        call.reply({page->journal, from, page->oldest_under_id, page->newest,
-                    is_watch_paused(reader.backend(), *events)});
+        // What a client reads during the pause may change without an event. A new watch therefore
+        // gets `start` after the pause, as a watch from before the restart does.
+        const std::optional<std::uint64_t> paused_at = watch_paused_at(reader.backend(), *events);
+        const std::optional<std::uint64_t> position = request.from ? request.from : paused_at;
+        const std::uint64_t from = first_change(position, *page);
+        call.reply(
+            {page->journal, from, page->oldest_under_id, page->newest, paused_at.has_value()});
         Watches::Watch watch{seq, *events, page->journal, from, request.limit};
         if (events->contains(history::Kind::UnfencedLeader, {})) {
             std::optional<history::Change> leader = reader.backend().request_unfenced_leader();
-            if (!request.from)
+            if (!position)
                 watch.current_leader = std::move(leader);
         }
         watches.add(std::move(watch), page->newest);
