@@ -97,8 +97,19 @@ struct WatchCommand final : Command {
     ExitStatus run(const Context& context) override;
 };
 
-bool is_leader_lost(const api::WatchRecord& record) {
-    return record.change && record.change->event == history::to_string(history::Kind::LeaderLost);
+// Returns true if one of these events can tell a host to give up the leader's role.
+bool can_end_leadership(const hooks::EventSet& events) {
+    return events.contains(history::Kind::LeaderLost, {}) ||
+           events.contains(history::Kind::UnfencedLeader, {});
+}
+
+// Returns true if the record says that the member `self` does not lead, with or without voters.
+bool is_leader_lost(const api::WatchRecord& record, BytesView self) {
+    const auto is = [&](history::Kind kind) {
+        return record.change && record.change->event == history::to_string(kind);
+    };
+    return is(history::Kind::LeaderLost) ||
+           (is(history::Kind::UnfencedLeader) && record.change->subject != self);
 }
 
 // Returns the next record if it has already arrived.
@@ -150,6 +161,7 @@ private:
     bool attempt(hooks::Call& call, unsigned& failures);
     EventCommand::Outcome run_and_report(const process::Command& command);
     void pause(Clock::time_point until);
+    void wait_for_retry(Clock::time_point retry_at);
     void advance();
     void save();
     void print(const std::string& text);
@@ -159,8 +171,7 @@ private:
     std::optional<EventCommand> command_;  // nullopt if events are printed
     std::optional<FailureReporter> reporter_;
     const bool handles_leader_lost_ =
-        !options_.command.empty() &&
-        api::watched_events(options_.on)->contains(history::Kind::LeaderLost, {});
+        !options_.command.empty() && can_end_leadership(*api::watched_events(options_.on));
     hooks::Spec spec_;
     hooks::Caller caller_;        // as last fetched
     bool is_agent_gone_ = false;  // set during finish_leadership()
@@ -282,13 +293,13 @@ Result<void> Watcher::refresh_caller(Client& client) {
 }
 
 // Once the agent is gone, events wait for its return, because their command may need it. But
-// another host is taking over, so this handles the received records up to the last `leader-lost` at
-// once.
+// another host is taking over, so this handles the received records at once, up to the last one
+// that ends this host's leadership.
 void Watcher::finish_leadership(Client& client, const api::WatchRecord& unhandled) {
     std::vector<api::WatchRecord> records{unhandled};
     while (std::optional<api::WatchRecord> record = take_received_record(client))
         records.push_back(*std::move(record));
-    while (!records.empty() && !is_leader_lost(records.back()))
+    while (!records.empty() && !is_leader_lost(records.back(), caller_.name))
         records.pop_back();
     caller_.leader.clear();
     caller_.term.reset();
@@ -496,8 +507,23 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
             " (retry " + std::to_string(failures) + " of " + std::to_string(spec_.retries) + ")";
     }
     context_.warn(text);
-    pause(Clock::now() + delay);
+    wait_for_retry(Clock::now() + delay);
     return false;
+}
+
+// A role's command may have failed only because the agent was gone. The agent's return therefore
+// ends the delay, which would otherwise keep this host from taking the role again.
+void Watcher::wait_for_retry(Clock::time_point retry_at) {
+    if (!handles_leader_lost_)
+        return pause(retry_at);
+    bool was_gone = false;
+    while (Clock::now() < retry_at && !command_->stop_requested()) {
+        const bool is_gone = !context_.connect();
+        if (was_gone && !is_gone)
+            return;
+        was_gone = is_gone;
+        pause(std::min(retry_at, Clock::now() + std::chrono::seconds(1)));
+    }
 }
 
 EventCommand::Outcome Watcher::run_and_report(const process::Command& command) {
