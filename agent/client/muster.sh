@@ -38,11 +38,17 @@ muster_owners() {
 }
 
 # muster_mine [--ring NAME] [--] KEY...: prints the keys whose primary owner is this host, one per
-# line. Returns 4 if there are none. Use -- if a key starts with -.
+# line. Returns 4 if there are none. Use -- if a key starts with -. Waits up to 12 s for the ring of
+# an agent that is starting. An agent that has none by then is new, and owns no key until it joins.
 muster_mine() {
     _muster_ring='' _muster_keys=''
     [ "${1-}" != --ring ] || { _muster_ring=$2 && shift 2; }
     [ "${1-}" != -- ] || { _muster_keys=-- && shift; }
+    _muster_wait=12
+    while { muster ring owners ${_muster_ring:+--ring "$_muster_ring"} key 2>&1 || true; } | grep -q 'not joined yet'; do
+        [ $((_muster_wait -= 1)) -ge 0 ] || return 4
+        sleep 1
+    done
     # Keep the name JSON-escaped, because it is compared with JSON output.
     _muster_self=$(muster info --format json) &&
         _muster_self=$(printf '%s\n' "$_muster_self" | sed -nE 's/^\{"node":"(([^"\]|\\.)*)".*/\1/p') &&
