@@ -81,6 +81,8 @@ def the_role_script_follows_the_leader_through_a_failed_restart_a_power_cut_and_
             agent.send_signal(stop)
         for agent in hosts.agents:
             agent.wait_ended(TIMEOUT)
+        if stop == signal.SIGTERM:
+            wait_until(lambda: not list(hosts.folder.glob("*.hook.primary")), TIMEOUT, "no role on a stopped host")
         others = [agent.start() for agent in hosts.agents if agent is not former]
         succeeds(others[0], "wait", "--leader", f"--timeout={TIMEOUT}s")
         former.start()
