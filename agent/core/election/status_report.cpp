@@ -167,8 +167,6 @@ LeaderResponse leader_response(const StatusContext& context, VoterId to,
         response.self = status.self;
         response.age_ms = status.age_ms;
     }
-    if (response.self)
-        response.locks = true;
     for (const LeaderStatus::VoterStatus& voter : status.voters) {
         response.voters.push_back(voter.name);
         if (voter.reachable)

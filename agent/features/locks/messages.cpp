@@ -210,7 +210,6 @@ void describe_response(Fields& field, M& body) {
         describe_entries(field, body.entries);
         field("more", body.more);
         describe_optional(field, "jobs", body.jobs);
-        describe_optional(field, "manages", body.manages);
         describe_optional(field, "advice", body.advice);
     }
     if constexpr (is<M, Turn>) {

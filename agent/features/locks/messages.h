@@ -59,8 +59,6 @@ struct Response {
     std::vector<Entry> entries = {};
     bool more = false;  // another page follows
     std::vector<JobEntry> jobs = {};
-    // Set in every listing of locks. 0.5.10 sends no Revoke, JobsPage or RemoveJob without it.
-    bool manages = false;
     Bytes advice = {};  // with Reason::RecordFull: why the annex cannot be used, and what to do
 };
 

@@ -203,8 +203,8 @@ struct Entry {
     Token token = 0;            // holders only
     Place place = 0;            // waiters only
     std::uint32_t ttl_ms = 0;   // the length of the lease; 0 for a kept hold
-    // The time since the grant, or since it began to wait. It is unknown if the leader runs an
-    // older version, or learned of the holder from a reclaim.
+    // The time since the grant, or since it began to wait. It is unknown if the leader learned of
+    // the holder from a reclaim.
     std::optional<std::uint64_t> age_ms = {};
     bool revoked = false;
     bool operator==(const Entry&) const = default;

@@ -620,7 +620,6 @@ Response Server::respond(const Context& context, const ListPage& request) const 
         names.insert(request.name);
     }
     Response page{State::Listed};
-    page.manages = true;
     PageBudget budget;
     for (const Bytes& name : names) {
         for (Entry& entry : entries_of(context, name)) {

@@ -1,5 +1,5 @@
 // A mark says why an instance is down although its check may pass. Marks follow the counter in the
-// tag muster.svc, which released agents never parse (docs/internals/services.md, "Wire format").
+// tag muster.svc (docs/internals/services.md, "Wire format").
 #pragma once
 
 #include "agent/features/services/instance.h"

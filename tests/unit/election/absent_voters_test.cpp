@@ -116,7 +116,7 @@ TEST_CASE("listed_voters: the largest response fits in a datagram") {
     const Result<Message> decoded = decode_message(encode(Message{header, response}));
     REQUIRE(decoded);
     const auto& voters = std::get<LastTermResponse>(decoded->body).voters;
-    REQUIRE(voters->size() == max_voters);
-    CHECK(voters->front().name == std::string(max_name, 'a'));
-    CHECK(voters->front().cluster == header.cluster);
+    REQUIRE(voters.size() == max_voters);
+    CHECK(voters.front().name == std::string(max_name, 'a'));
+    CHECK(voters.front().cluster == header.cluster);
 }

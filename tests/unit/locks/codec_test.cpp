@@ -33,7 +33,7 @@ TEST_CASE("Lock messages: every kind survives a round trip, and no truncation de
         JobsPage{5},
         RemoveJob{"x", 0, 5},
         Response{State::Lost, Reason::Revoked},
-        Response{.state = State::Listed, .jobs = {{1, "x", "m", 60, 120}}, .manages = true}};
+        Response{.state = State::Listed, .jobs = {{1, "x", "m", 60, 120}}}};
     for (const Body& body : bodies) {
         const Bytes bytes = encode(Message{9, "n", body});
         const Result<Message> decoded = decode_message(bytes);
