@@ -65,13 +65,14 @@ def upgrade(world: Any) -> None:
     for command in "kv put release v1", "data set route r1", "tags set colour=blue", "event deployed":
         host.run("muster", *command.split())
     host.write(CONFIG, "")
-    host.run("dpkg", "-i", "/root/muster.deb")
+    installation = shell(host, "dpkg -i /root/muster.deb 2>&1")
     wait_until("the unit has failed", lambda: host.show("musterd", "ActiveState") == "failed")
     check(host.show("musterd", "ExecMainStatus") == "2", "the exit code is not 2")
     # The status must not depend on the journal, which can miss the unit of a process that exits at once.
     status = host.run("systemctl", "status", "--full", "--lines=0", "musterd", check=False)
-    for text in "no encryption key", "muster init", "keyring", "allow_unencrypted = true":
+    for text in "no encryption key", "/var/lib/muster/keyring", "allow_unencrypted = true":
         expect(text, status)
+        expect(text, installation)
 
     host.write(CONFIG, OPEN)
     restart(host)

@@ -108,6 +108,21 @@ TEST_CASE("open gossip: an agent on loopback needs a key to advertise another ad
     CHECK_FALSE(host.warning({"--bind=127.0.0.1", "--advertise=gateway.example"}).empty());
 }
 
+TEST_CASE("open gossip: --validate is not certain about a name that it does not resolve") {
+    const KeyedHost host;
+    CHECK_THAT(host.warning({"--bind=10.0.0.1"}), Catch::Contains("will fail"));
+    CHECK_THAT(host.warning({"--bind=n1"}), Catch::Contains("may fail"));
+}
+
+TEST_CASE("open gossip: a host that has run before is advised how to keep its cluster") {
+    KeyedHost host;
+    const auto names_keyring = Catch::Contains("/var/lib/muster/keyring");
+    CHECK_THAT(host.refusal(), Catch::Contains("(run `muster init`") && names_keyring);
+    host.files["/var/lib/muster/state.db"] = "";
+    CHECK_THAT(host.refusal(), Catch::Contains("allow_unencrypted = true to rejoin") &&
+                                   names_keyring && !Catch::Contains("muster init"));
+}
+
 TEST_CASE("open gossip: --validate tells an ordinary user that it cannot check the keys") {
     KeyedHost host;
     host.is_root = false;
