@@ -28,9 +28,22 @@ constexpr char wan_advice[] =
     "if the round trips are always this long, you can set profile = \"wan\" on all hosts, but a "
     "crash then takes about 36 s to detect instead of 5 s";
 
+// The peers' packets keep their conntrack entries alive, so the entries never expire by themselves.
+std::string nat_advice(const Facts& facts) {
+    if (!facts.is_behind_nat)
+        return "";
+    return "this host does not have the address " + facts.advertise.ip_text() +
+           ", so correct `advertise` unless a NAT forwards it; if this agent was restarted in a "
+           "bridged container, stale conntrack entries may send UDP to the old container: run "
+           "conntrack -D -p udp --dport " +
+           std::to_string(facts.advertise.port()) +
+           " on the container's host, or use the host's network; otherwise ";
+}
+
 void check_connectivity(const Facts& facts, Report& out) {
     const std::string removal = facts.is_enrolled ? "evict" : "force-leave";
     const std::string advice =
+        nat_advice(facts) +
         "check for a network partition (run muster reachability here and on another host); "
         "run muster join ADDRESS if all hosts have new addresses; run muster " +
         removal +
@@ -141,18 +154,6 @@ void check_seeds(const Facts& facts, Report& out) {
 std::string member_names(const std::vector<Bytes>& names) {
     constexpr std::size_t max_shown = 10;
     return format::join_first(names, max_shown, events::quote_name);
-}
-
-// The peers' packets keep their conntrack entries alive, so the entries never expire by themselves.
-std::string nat_advice(const Facts& facts) {
-    if (!facts.is_behind_nat)
-        return "";
-    return "this host does not have the address " + facts.advertise.ip_text() +
-           ", so correct `advertise` unless a NAT forwards it; if this agent was restarted in a "
-           "bridged container, stale conntrack entries may send UDP to the old container: run "
-           "conntrack -D -p udp --dport " +
-           std::to_string(facts.advertise.port()) +
-           " on the container's host, or use the host's network; otherwise ";
 }
 
 void check_udp(const Facts& facts, Report& out) {

@@ -166,6 +166,14 @@ TEST_CASE("diagnose: names stale conntrack entries only if UDP fails behind NAT"
     CHECK_THAT(only(facts).remedy, !Contains("conntrack"));
 }
 
+TEST_CASE("diagnose: an isolated host that lacks its advertised address suspects that first") {
+    Facts facts = healthy();
+    facts.connectivity = swim::Connectivity::Isolated;
+    CHECK(only(facts).remedy.starts_with("check for a network partition"));
+    facts.is_behind_nat = true;
+    CHECK(only(facts).remedy.starts_with("this host does not have the address"));
+}
+
 TEST_CASE("diagnose: reports blocked UDP, a cut pair and a slow link") {
     Facts facts = healthy();
     facts.paths.streamed = 5;
