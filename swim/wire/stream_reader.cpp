@@ -60,8 +60,9 @@ StreamReader::Progress StreamReader::parse_type(Seal& seal) {
     if (seal.requires_encryption()) {
         return fail(
             RejectReason::Decrypt,
-            "the stream is not encrypted, but this agent requires encryption (invite and "
-            "enrol the peer or, in a cluster without invitations, give it the cluster's keyring)",
+            "the stream is not encrypted, but this agent requires encryption (check that the "
+            "port is the peer's gossip port; if it is, invite and enrol the peer or, in a cluster "
+            "without invitations, give it the cluster's keyring)",
             /*outer=*/true);
     }
     layer_ = Layer::Content;
