@@ -15,12 +15,14 @@ add_tunnel() {
 # Like the units that Tailscale and ZeroTier install, these start after the network.
 add_tunnels() {
     add_tunnel tailscaled 'Wants=network-pre.target' 'After=network-pre.target NetworkManager.service systemd-resolved.service'
+    add_tunnel snap.tailscale.tailscaled 'Wants=network.target' 'After=network.target'
     add_tunnel zerotier-one 'Wants=network-online.target' 'After=network-online.target network.target'
 }
 
 has_cycle() {
     local output
-    printf '%s\n' '[Unit]' 'Wants=musterd.service tailscaled.service zerotier-one.service' >"$folder/all.target"
+    printf '%s\n' '[Unit]' 'Wants=musterd.service tailscaled.service zerotier-one.service' \
+        'Wants=snap.tailscale.tailscaled.service' >"$folder/all.target"
     output=$(systemd-analyze verify --man=no "$folder/all.target" 2>&1) || true
     [[ $output == *'ordering cycle'* ]]
 }
@@ -31,7 +33,7 @@ if has_cycle; then
     exit 1
 fi
 # The opposite order forms a cycle only if the agent is ordered after that tunnel.
-for tunnel in tailscaled zerotier-one; do
+for tunnel in tailscaled snap.tailscale.tailscaled zerotier-one; do
     add_tunnels
     add_tunnel "$tunnel" 'After=musterd.service'
     if ! has_cycle; then
