@@ -1,6 +1,5 @@
-# Installs the operator's pages from `manual_source` to `manual_destination`, in the same layout.
-# Test markers are removed, and a link to a contributor's page becomes its path in the source tree.
-set(for_contributors "(internals/[a-z_-]+|protocol/[a-z_-]+|architecture|contributing|dependencies)\\.md")
+# Installs the manual from `manual_source` to `manual_destination`, in the same layout.
+# Test markers are removed, and a link to a page of the tests becomes its path in the source tree.
 cmake_path(ABSOLUTE_PATH manual_destination BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}/")
 
 # The project's README is not installed, so its table of contents replaces the line that links to it.
@@ -11,7 +10,7 @@ string(REPLACE "](docs/" "](" contents "${contents}")
 
 file(GLOB_RECURSE pages RELATIVE "${manual_source}" "${manual_source}/*")
 list(FILTER pages EXCLUDE REGEX
-    "^(${for_contributors}|examples/|CMakeLists\\.txt|install\\.cmake|page\\.png)|(^|/)\\.")
+    "^(examples/|CMakeLists\\.txt|install\\.cmake|page\\.png)|(^|/)\\.")
 foreach(page IN LISTS pages)
     cmake_path(GET page PARENT_PATH folder)
     file(INSTALL "${manual_source}/${page}" DESTINATION "${manual_destination}/${folder}")
@@ -20,8 +19,8 @@ foreach(page IN LISTS pages)
         string(REGEX REPLACE "The \\[table of contents\\][^\n]*" "${contents}" text "${text}")
         string(REGEX REPLACE "<!--([^-]+|-[^-]|--[^>])*-->\n" "" text "${text}")
         string(REGEX REPLACE "(```[a-z]+) [^\n]*" "\\1" text "${text}")
-        string(REGEX REPLACE "\\[([^]]*)\\]\\([./]*${for_contributors}[^)]*\\)"
-            "\\1 (`docs/\\2.md` in the source)" text "${text}")
+        string(REGEX REPLACE "\\[([^]]*)\\]\\([./]*(tests/[^)#]*)[^)]*\\)"
+            "\\1 (`\\2` in the source)" text "${text}")
         file(WRITE "$ENV{DESTDIR}${manual_destination}/${page}" "${text}")
     endif()
 endforeach()

@@ -13,7 +13,6 @@ FOLDERS = ("swim", "agent", "daemon", "cli", "tests", "systemd", "docs", ".ci")
 # These files contain deliberately bad examples.
 EXAMPLES = (Path("tests/lint/selftest.sh"), Path("tests/lint/words.txt"))
 INSTALLED = "share/doc/muster/"
-FOR_CONTRIBUTORS = re.compile(r"internals/|protocol/|(architecture|contributing|dependencies)\.")
 
 FENCE = re.compile(r"^ *```.*?^ *```", re.M | re.S)
 LINK = re.compile(r"\]\(([^)#\s]*)(?:#([^)\s]*))?\)")
@@ -40,7 +39,7 @@ def has_section(page: Path, title: str) -> bool:
 def find_page(name: str, source: Path) -> Path | None:
     if INSTALLED in name:
         name = name.partition(INSTALLED)[2]
-        folders = [] if FOR_CONTRIBUTORS.match(name) else [Path("docs")]
+        folders = [Path("docs")]
     else:
         folders = [source.parent, Path(), Path("docs"), Path("docs/protocol")]
     return next((folder / name for folder in folders if (folder / name).is_file()), None)

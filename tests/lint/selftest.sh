@@ -128,8 +128,7 @@ plant docs/anchors.md '## A `real` part'
 plant docs/anchors.md '[live](#a-real-part), [dead](#none) and [dead](page.md#absent)'
 plant swim/message.cpp 'return "see moved.md or anchors.md#a-real-part in the manual";'
 plant systemd/planted.service '# See docs/unit.md.'
-plant docs/internals/design.md '# Design'
-plant docs/planted.8 '.Pa /usr/share/doc/muster/internals/design.md'
+plant docs/planted.8 '.Pa /usr/share/doc/muster/design.md'
 said=$(bash "$lints/links.sh" "$tree")
 expect "a dead anchor in the page" '^docs/anchors.md:2: \[link\] .* has no anchor #none' "$said"
 expect "a dead anchor in another page" '^docs/anchors.md:2: \[link\] page.md has no anchor #absent' "$said"
