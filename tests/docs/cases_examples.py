@@ -98,9 +98,13 @@ def wireguard_keeps_its_peers_through_a_restart_and_a_malformed_key(hosts):
     hosts.must("n3", f"muster tags set wg_key={third}")
     wait_for_peers(second, third)
     hosts.perform("stop n2")
+    hosts.until("n1", "muster wait --member n2=left --timeout 1s")
+    hosts.must("n3", "muster tags set wg_ip=10.9.0.4")
+    hosts.until("n1", "wg show wg0 allowed-ips | grep -F 10.9.0.4")
+    check_equal(peers(), sorted([fixed, second, third]), "the peers while n2 is stopped")
+    hosts.must("n1", "muster evict n2")
     wait_for_peers(third)
     check_equal(hosts.must("n1", "wg show wg0 listen-port").strip(), "51820", "the port")
-    hosts.must("n1", "muster render /etc/wireguard/wireguard.mustache --status 'alive|leaving|left|failed' | grep n2")
 
 
 @scene("place 3 invited")

@@ -291,8 +291,8 @@ private:
 void add_render_command(CommandTable& table) {
     table.add<RenderTemplate>(
         {"render", Topic::Services, "Keep a file in step with the cluster",
-         "render ansible.mustache --tag role=web\n"
-         "render hosts.mustache --write hosts --watch -- systemctl reload dnsmasq",
+         "render ansible.mustache --escape line --status 'alive|leaving|left|failed'\n"
+         "render hosts.mustache --status 'alive|leaving|left|failed' --write hosts --watch",
          "A template sees the members self and leader, the list members, and the lists of "
          "instances services and services.NAME. For example: {{#members}}{{addr}} {{name}} "
          "{{/members}}\n\n"
