@@ -188,6 +188,9 @@ TEST_CASE("change text: each other kind has its own phrase and JSON fields") {
         CHECK(change_json(gap) == json_at + std::string("gap\",\"lost\":41,\"health\":0}\n"));
         gap.subject = "page";
         CHECK(change_description(gap) == "hook page missed 41 events: its queue was full");
+        gap.number = 0;
+        CHECK(change_description(gap) ==
+              "hook page may have missed events: stored data was lost or restored");
     }
     SECTION("an unknown kind") {
         history::ChangeRecord later = change("member", "n1");
