@@ -24,6 +24,9 @@ def a_typed_tag_selects_the_same_members_as_a_click(run):
                         ("dc=New York role=DB", ""), ("alive role=DB", "d"), ("failed", "")):
         choose(browser, "member-text", text)
         expect_rows(browser, *names)
+    agent.json("drain", "on")
+    choose(browser, "member-text", "drained")
+    expect_rows(browser, agent.name)
 
 
 @case(budget=150, needs="muster")

@@ -130,7 +130,8 @@ function search_words(members) {
  */
 function has_word(member, tags, word) {
     const texts = [member.name, address(member), ...(word.includes("=") ? [] : tags)];
-    return tags.includes(word) || member.status === word.toLowerCase() ||
+    const statuses = [member.status, ...(member.drained ? ["drained"] : [])];
+    return tags.includes(word) || statuses.includes(word.toLowerCase()) ||
         texts.some((text) => text.toLowerCase().includes(word.toLowerCase()));
 }
 
