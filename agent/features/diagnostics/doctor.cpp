@@ -426,7 +426,7 @@ void check_reload(const Facts& facts, Report& out) {
     if (!facts.reload_error.empty()) {
         out.add(
             {"the last reload failed, so the previous configuration is in use", facts.reload_error,
-             "correct the configuration and run muster reload; until then, a restart may fail"});
+             "correct that error and run muster reload; until then, a restart may fail"});
     }
     if (!facts.needs_restart.empty()) {
         out.add({"changed settings are not in effect", format::join(facts.needs_restart),
