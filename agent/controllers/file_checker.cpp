@@ -69,7 +69,9 @@ void check_host_list_file(const ExpectedFiles& expected, std::vector<api::Findin
         out.push_back(api::unused_identity_finding());
     if (intact || !expected.identity || !expected.has_host_list)
         return;
-    if (content && store::spare_host_list(directory, *content, *expected.identity)) {
+    const std::optional<store::SpareList> spare =
+        content ? store::spare_host_list(directory, *content, *expected.identity) : std::nullopt;
+    if (spare && !spare->has_outdated_key) {
         out.push_back({"the stored host list is unusable, and only its spare copy is left",
                        intact.error().text,
                        "correct the hook; then restart musterd, which restores the list from that "

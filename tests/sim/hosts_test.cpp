@@ -403,5 +403,24 @@ TEST_CASE("Hosts: a rebuilt first host, which has no seeds and no list, is found
     CHECK(sim.run_until([&] { return admin.all_alive({0, 1, 2}); }, 10s));
 }
 
+TEST_CASE("Hosts: a host without a list refuses one whose key it knows to be outdated") {
+    Sim sim{GENERATE(from_range(seeds(2))), enrolled_options()};
+    Operator admin(sim, 3);
+    sim.kill(0);
+    admin.change_key(1, /*evicted=*/0);
+    sim.run_for(1min);
+    sim.kill(1);
+    sim.kill(2);
+    sim.config(1).host_list.clear();
+    sim.config(1).min_key_changes = 1;
+    sim.boot(0);
+    sim.boot(1);
+    sim.run_for(2min);
+    CHECK_FALSE(admin.driver(1).list());
+    sim.boot(2);
+    REQUIRE(sim.run_until([&] { return admin.all_alive({1, 2}); }, 60s));
+    CHECK(admin.driver(1).list()->contents.is_evicted(sim.name(0)));
+}
+
 }  // namespace
 }  // namespace muster::sim

@@ -1,5 +1,6 @@
 """Invited clusters with settings that mix the fourth release, or a later one, with the current build."""
 import signal
+import time
 
 from cases_upgrade import TODAY, leader_of, use
 from harness.agents import MusterAgent
@@ -121,6 +122,25 @@ def an_eviction_during_a_downgrade_reaches_the_spare_host_list(run: Run, previou
             (data_of(agent) / "hosts").write_text("a hook's output")
         use(agent, TODAY).start()
         cluster.wait_for_agreement(key_changes=1)
+
+
+@case_for_each_release(budget=120)
+def the_spare_list_of_an_evicted_host_does_not_undo_its_eviction(run: Run, previous: Programs) -> None:
+    cluster = InvitedCluster(run, TODAY, TODAY)
+    agent, evicted = cluster.agents
+    agent.terminate(signal.SIGUSR1)
+    use(agent, previous).start()
+    cluster.wait_for_agreement(key_changes=0)
+    evicted.kill()
+    cluster.admin.run(agent, "evict", evicted.name, "--yes")
+    agent.kill()
+    for each in evicted, agent:
+        (data_of(each) / "hosts").write_text("a hook's output")
+    evicted.start()
+    use(agent, TODAY).start(evicted)
+    time.sleep(15)  # Each host asks for the other's list within this time.
+    check_equal(set(agent.table()) & {evicted.name}, set(), "the evicted host among the members")
+    check("no host list" in agent.cli("doctor").stdout, "doctor reports the missing list")
 
 
 @case_for_each_release(budget=120)

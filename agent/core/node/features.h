@@ -25,8 +25,9 @@ struct FeatureConfig {
     Bytes kv = {};  // the stored settings; see KvDriver
     bool kv_was_lost = false;
     bool kv_has_other_label = false;
-    Bytes host_list = {};        // as stored; may be empty
-    Bytes key_fingerprint = {};  // of the primary key at the start; see FormerEvents
+    Bytes host_list = {};               // as stored; may be empty
+    std::uint64_t min_key_changes = 0;  // a list with fewer is known to be outdated
+    Bytes key_fingerprint = {};         // of the primary key at the start; see FormerEvents
 };
 
 struct FeatureEffects {

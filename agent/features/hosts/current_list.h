@@ -20,10 +20,14 @@ inline constexpr Duration countdown_last_phase = std::chrono::seconds(2);
 
 class CurrentList {
 public:
-    explicit CurrentList(std::optional<List> stored) : list_(std::move(stored)) {}
+    // Without a stored list, the first one must have at least `min_key_changes`.
+    CurrentList(std::optional<List> stored, std::uint64_t min_key_changes)
+        : list_(std::move(stored)), min_key_changes_(min_key_changes) {}
 
     const std::optional<List>& list() const { return list_; }
-    bool would_adopt(const List& next) const { return !list_ || supersedes(next, *list_); }
+    bool would_adopt(const List& next) const {
+        return list_ ? supersedes(next, *list_) : next.contents.key_changes >= min_key_changes_;
+    }
     // Replaces the list. A new key is used at once, unless follow() is called. Returns true if the
     // key has changed. REQUIRES: would_adopt(next)
     bool adopt(List next);
@@ -43,6 +47,7 @@ private:
     bool accepts_previous(TimePoint now) const;
 
     std::optional<List> list_;
+    std::uint64_t min_key_changes_;
     TimePoint ends_ = TimePoint::min();
     // A host that this agent had already evicted knows the previous key.
     bool distrusts_previous_ = false;
