@@ -240,8 +240,7 @@ std::string encode(const T& record, format::Encoding encoding = format::Encoding
 }
 
 // The JSON of `muster --format json` and of HTTP is a contract (docs/api.md), so keys never change.
-// The response of an existing GET route must not gain a key either, because the released OpenAPI
-// files forbid unknown keys. See "Add a key to a response" in docs/architecture.md.
+// To add one, see "Add a key to a response" in docs/architecture.md.
 //
 // Invalid UTF-8 is replaced, and a sibling key with this suffix has the original bytes.
 inline constexpr std::string_view base64_suffix = "_base64";

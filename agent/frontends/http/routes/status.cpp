@@ -11,8 +11,7 @@ constexpr Duration doctor_ttl = std::chrono::seconds(1);
 constexpr Duration startup_timeout = std::chrono::minutes(1);
 
 struct DoctorRequest {
-    // Only on request, because the released OpenAPI files forbid further keys in the response.
-    std::optional<bool> notes;
+    std::optional<bool> notes;  // if true, the response also has the notes
 };
 
 // Omits the evidence. It quotes the output of checks, which may hold a password, and these routes
