@@ -105,6 +105,17 @@ TEST_CASE("choose_advertise: keeps the remembered address unless the seeds are e
     CHECK(chosen(facts) == "10.1.0.1");
 }
 
+TEST_CASE("choose_advertise: keeps an unstable remembered address only until the seeds resolve") {
+    net::AdvertiseFacts facts =
+        host_with({{ip("10.0.0.1"), "eth0", 24}, {ip("172.17.0.1"), "docker0", 16}});
+    facts.default_route_ipv4 = ip("10.0.0.1");
+    facts.remembered = ip("172.17.0.1");
+    facts.seeds_pending = true;
+    CHECK(chosen(facts) == "172.17.0.1");
+    facts.seeds_pending = false;
+    CHECK(chosen(facts) == "10.0.0.1");
+}
+
 TEST_CASE("choose_advertise: a default route is not a route to a seed") {
     net::AdvertiseFacts facts =
         host_with({{ip("198.51.100.3"), "eth0", 24}, {ip("10.0.0.3"), "wg0", 24}});

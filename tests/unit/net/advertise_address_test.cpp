@@ -87,30 +87,13 @@ TEST_CASE("AdvertiseAddress: ignores a seed that is this agent") {
     CHECK(advertised.choice().endpoint == at("127.0.0.1").mapped());
 }
 
-TEST_CASE("AdvertiseAddress: a restart keeps the previous address while this host has it") {
+TEST_CASE("AdvertiseAddress: a restart ignores a previous address that peers cannot use") {
     net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     REQUIRE(advertised.choose());
     const Endpoint chosen = advertised.choice().endpoint;
     CHECK(advertised.restore(at("192.0.2.1").mapped()).endpoint == chosen);
     CHECK(advertised.restore(at("127.0.0.1").mapped()).endpoint == chosen);
     CHECK(advertised.restore(Endpoint()).endpoint == chosen);
-    for (const net::HostAddress& own : net::host_addresses()) {
-        if (own.ip.is_loopback() || !own.ip.is_ipv4())
-            continue;
-        const Endpoint before = own.ip.with_port(7946).mapped();
-        net::AdvertiseAddress restarted(at("0.0.0.0"), std::nullopt);
-        REQUIRE(restarted.choose());
-        CHECK(restarted.restore(before.with_port(7947), /*seeds_pending=*/true).endpoint == before);
-        // Once the seeds are known, only a stable address is kept.
-        restarted.on_seeds_resolved();
-        restarted.refresh();
-        CHECK(restarted.choice().endpoint ==
-              (own.kind == net::HostAddress::Kind::Stable ? before : chosen));
-        // The route to a seed takes precedence.
-        restarted.set_seeds({at("127.0.0.1:7947")});
-        REQUIRE(restarted.refresh());
-        CHECK(restarted.restore(before).endpoint == at("127.0.0.1").mapped());
-    }
 }
 
 TEST_CASE("AdvertiseAddress: a join from this host does not change the address") {
