@@ -107,7 +107,9 @@ def only_a_serf_handler_gets_its_peers_joins_again_after_each_start(run):
     everyone = sorted(each.name.encode() for each in (agent, peer))
 
     def joins(recorder):
-        return sorted(line.split(b"\t")[0] for call in recorder.calls() for line in call.input.splitlines())
+        # A kill repeats a run that has just ended, with the same key.
+        calls = {call["MUSTER_KEY"]: call for call in recorder.calls()}.values()
+        return sorted(line.split(b"\t")[0] for call in calls for line in call.input.splitlines())
 
     def check_joins(starts):
         wait_until(lambda: len(joins(handler)) >= 2 * starts, 30, lambda: f"more joins than {joins(handler)}")
