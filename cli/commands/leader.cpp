@@ -438,24 +438,18 @@ struct VotersRecover final : Command {
     }
 };
 
-struct VotersAnnex final : Command {
-    bool enable;
+struct VotersEnableAnnex final : Command {
     ForwardFlag forwards;
-
-    explicit VotersAnnex(bool chosen) : enable(chosen) {}
 
     void declare(FlagSet& flags) override { forwards.declare(flags); }
     ExitStatus run(const Context& context) override {
         const auto show = [&](const MemberOption&, const api::ElectionReply&) {
-            if (!context.json()) {
-                return context.print(enable ? "the annex is enabled\n"
-                                            : "the annex is disabled on every voter\n");
-            }
+            if (!context.json())
+                return context.print("the annex is enabled\n");
             return context.print(
-                api::json_object([&](auto& json) { json_field(json, "annex", enable); }));
+                api::json_object([&](auto& json) { json_field(json, "annex", true); }));
         };
-        return change_election(context, forwards, commands::voters_annex,
-                               {enable ? "enable" : "disable"}, show);
+        return change_election(context, forwards, commands::voters_annex, {"enable"}, show);
     }
 };
 
@@ -537,16 +531,12 @@ void add_leader_commands(CommandTable& table) {
          "A longer lease survives longer stalls and round trips, but a failover takes that much "
          "longer. The setting election.timing gives only a new cluster its lease. The default TTL "
          "of locks changes at the next election."});
-    table.add<VotersAnnex, true>({"voters enable-annex", topic,
+    table.add<VotersEnableAnnex>({"voters enable-annex", topic,
                                   "Store jobs and kept holds in a file of their own",
                                   "voters enable-annex",
                                   "The annex has room for 1,000 jobs, with their names, and 256 "
                                   "kept holds. While all voters are up, the leader enables it when "
-                                  "it needs the room, unless you have disabled it."});
-    table.add<VotersAnnex, false>({"voters disable-annex", topic, "Stop using the voters' annex",
-                                   "voters disable-annex",
-                                   "Moves the jobs and kept holds back to the voters' record. "
-                                   "At most 32 jobs and 8 kept holds fit."});
+                                  "it needs the room."});
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",

@@ -143,11 +143,17 @@ def a_kept_lock_lasts_until_it_is_unlocked(run):
     expect(first, f"unlock reboot --member {second.name}", 0)
     check_equal([entry["kept"] for entry in wait_for_lock(voter, "reboot", [voter])], [True], "the last hold")
 
-    expect(voter, "voters disable-annex", 0)
-    for number in range(7):
-        expect(first, f"lock {number} --keep -- true", 0)
-    expect(first, "lock ninth --keep -- true", 1, "8 kept holds")
-    check_equal(listing(voter, "ninth"), ([], []), "the lock that was refused")
+
+@case(budget=180)
+def a_hold_that_cannot_be_kept_is_released(run):
+    voters, worker, _ = start_cluster(run, 3)
+    lost = leader_of(voters)
+    lost.kill()  # The next leader cannot enable the annex without this voter.
+    survivor = leader_of([voter for voter in voters if voter is not lost], TIMEOUT)
+    for number in range(8):
+        expect(worker, f"lock {number} --keep -- true", 0)
+    expect(worker, "lock ninth --keep -- true", 1, "8 kept holds")
+    check_equal(listing(survivor, "ninth"), ([], []), "the lock that was refused")
 
 
 @case(budget=180)

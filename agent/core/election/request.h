@@ -81,14 +81,11 @@ struct Reset {
     bool force = false;
 };
 
-// Leader only. Moves the jobs and kept holds to the annex, or back to the record. Enabling
-// completes with the commit, and disabling when every voter has stored the change.
-struct SetAnnex {
-    bool enabled = false;
-};
+// Leader only. Moves the jobs and kept holds to the annex. Completes with the commit.
+struct EnableAnnex {};
 
 using Request = std::variant<QueryLeader, CheckToken, LeaseClaim, Released, Resign, ChangeVoters,
-                             UseOnce, Recover, Reset, SetAnnex>;
+                             UseOnce, Recover, Reset, EnableAnnex>;
 
 struct Reply {
     std::uint64_t request = 0;

@@ -212,21 +212,6 @@ bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& ch
            context.lease.lease_end(next, context.self) >= now + next_lease / 2;
 }
 
-std::vector<Bytes> lagging_peers(const LeaderContext& context, Key key) {
-    std::vector<Bytes> names;
-    for (const Voter& voter : context.record.voters) {
-        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
-        if (voter.id != context.self && (peer == nullptr || peer->key < key))
-            names.push_back(voter.name);
-    }
-    for (const Voter& spare : spares(context)) {
-        const LeaderLease::Peer* peer = context.lease.peer(spare.id);
-        if (peer != nullptr && peer->key != Key{} && peer->key < key)
-            names.push_back(spare.name);
-    }
-    return names;
-}
-
 std::vector<Voter> spares(const LeaderContext& context) {
     std::vector<Voter> candidates;
     for (const auto& [name, hint] : context.hints.members()) {

@@ -51,10 +51,6 @@ Result<void> validate_change(const Record& record, const Change& change, VoterId
 // leader its quorum.
 bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& change);
 
-// Returns the names of the voters, and of the spares that can store an annex, that have not yet
-// acknowledged the record with this key.
-std::vector<Bytes> lagging_peers(const LeaderContext& context, Key key);
-
 // Returns the live candidates that are not voters. The leader keeps them up to date.
 std::vector<Voter> spares(const LeaderContext& context);
 // Returns true if the spare may become a voter. With `settled`, it must also have responded to

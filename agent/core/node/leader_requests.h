@@ -48,8 +48,8 @@ public:
     void poll(TimePoint now, const election::Election& election, std::vector<Reply>& replies);
     TimePoint next_deadline() const;
 
-    // Returns the SetAnnex request that waits for the lock server, which owns the rows.
-    std::optional<election::SetAnnex> annex_request() const;
+    // Returns true if an EnableAnnex request waits for the lock server, which owns the rows.
+    bool has_annex_request() const;
     // Reports that the lock server has refused that request, or the key of the record that has it.
     void on_annex_proposed(const Result<election::Key>& key);
 
@@ -76,7 +76,6 @@ private:
         election::Term token = 0;  // for TokenChecked
         std::uint64_t lookup = 0;  // for TokenChecked: from query_leader()
         election::ClusterId attempt = election::no_cluster;  // for RecoveryEnded
-        election::SetAnnex annex = {};                       // for AnnexProposed and AnnexStored
         election::Key key = {};                              // for AnnexStored
     };
 
@@ -90,7 +89,7 @@ private:
     void handle(const Context& context, const election::UseOnce& request, Reply& reply);
     void handle(const Context& context, const election::Recover& request, Reply& reply);
     void handle(const Context& context, const election::Reset& request, Reply& reply);
-    void handle(const Context& context, const election::SetAnnex& request, Reply& reply);
+    void handle(const Context& context, const election::EnableAnnex& request, Reply& reply);
     bool refuse_if_held_off(TimePoint now, const Bytes& name, Reply& reply) const;
     Pending& defer(const Reply& reply, Until until, TimePoint deadline = never);
     static bool try_finish(TimePoint now, const election::Election& election, Pending& pending);

@@ -57,7 +57,7 @@ struct Mark {
 enum class AnnexMode : std::uint8_t {
     WhenNeeded,  // the rows are in the record, and move to the annex when they outgrow it
     Enabled,
-    Disabled,  // by the operator
+    Disabled,  // stored by versions up to 0.6.0; the rows stay in the record until it is enabled
 };
 
 struct Extension {

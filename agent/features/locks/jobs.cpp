@@ -80,11 +80,6 @@ void store_job(const Job& job, std::vector<Job>& jobs) {
     jobs.push_back(job);
 }
 
-void remove_ended_jobs(const VoterClocks& clocks, std::vector<Job>& jobs) {
-    const std::uint64_t wall = election::majority_wall(clocks.walls, clocks.voters);
-    std::erase_if(jobs, [wall](const Job& each) { return each.end + job_retention_s <= wall; });
-}
-
 void remove_abandoned_jobs(const VoterClocks& clocks, std::vector<Job>& jobs) {
     const std::uint64_t wall = election::majority_wall(clocks.walls, clocks.voters);
     std::erase_if(jobs, [wall](const Job& each) {

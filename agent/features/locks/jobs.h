@@ -39,10 +39,9 @@ JobVerdict judge_claim(const std::vector<Job>& jobs, const Job& job, const Voter
 
 // Adds `job`, or replaces its previous period.
 void store_job(const Job& job, std::vector<Job>& jobs);
-// Removes the entries whose period ended job_retention_s ago by the clocks of a majority.
-void remove_ended_jobs(const VoterClocks& clocks, std::vector<Job>& jobs);
-// Like remove_ended_jobs(), but a job must also have missed two periods. A new job therefore never
-// takes the entry of one that still runs.
+// Removes the entries whose period ended job_retention_s ago by the clocks of a majority, if the
+// job has also missed two periods. A new job therefore never takes the entry of one that still
+// runs.
 void remove_abandoned_jobs(const VoterClocks& clocks, std::vector<Job>& jobs);
 
 }  // namespace muster::locks

@@ -79,24 +79,11 @@ Reason Replicated::want_more(Extension next, const election::Record& record,
                                                                     : Reason::RecordFull;
 }
 
-Result<void> Replicated::want_annex(bool enabled, const election::Record& record,
-                                    const VoterClocks& clocks) {
-    if (enabled && !record.annex && !annex_supported_)
+Result<void> Replicated::want_annex(const election::Record& record) {
+    if (!record.annex && !annex_supported_)
         return Error{"a voter is down or cannot store the annex (see `muster voters list`)"};
     Extension next = wanted_;
-    next.annex = enabled ? AnnexMode::Enabled : AnnexMode::Disabled;
-    const auto overflows = [&] {
-        return wanted_.annex == AnnexMode::Enabled && exceeded_limit(next, record) != Reason::None;
-    };
-    if (overflows())
-        remove_ended_jobs(clocks, next.jobs);
-    if (overflows()) {
-        return Error{
-            "the voters' record has room for 32 jobs, 8 kept holds and 900 bytes, but would have " +
-            std::to_string(next.jobs.size()) + ", " + std::to_string(next.kept.size()) + " and " +
-            std::to_string(size_with_extension(record, next)) +
-            ": remove some (see `muster jobs` and `muster locks`)"};
-    }
+    next.annex = AnnexMode::Enabled;
     if (!want(std::move(next), record, election::max_record_size))
         return Error{"the voters' record is full: use fewer --once keys or shorter voter names"};
     return {};

@@ -43,9 +43,8 @@ public:
     // Like want(), for a version with one more kept hold or job. Makes room by removing abandoned
     // jobs, and then by moving the rows to the annex. Returns the limit that remains, or None.
     Reason want_more(Extension next, const election::Record& record, const VoterClocks& clocks);
-    // Wants the rows in the annex, or back in the record, because the operator has asked for it.
-    Result<void> want_annex(bool enabled, const election::Record& record,
-                            const VoterClocks& clocks);
+    // Wants the rows in the annex, because the operator has asked for it.
+    Result<void> want_annex(const election::Record& record);
     // Sets whether every voter can store an annex.
     void set_annex_supported(bool supported) { annex_supported_ = supported; }
     bool has_changes() const { return has_changes_; }

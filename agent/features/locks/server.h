@@ -85,9 +85,8 @@ public:
     bool has_proposal() const;
     // See Replicated.
     void set_annex_supported(bool supported) { replicated_.set_annex_supported(supported); }
-    Result<void> want_annex(bool enabled, const election::Record& record,
-                            const VoterClocks& clocks) {
-        return replicated_.want_annex(enabled, record, clocks);
+    Result<void> want_annex(const election::Record& record) {
+        return replicated_.want_annex(record);
     }
     AnnexMode annex_mode() const { return replicated_.wanted().annex; }
     bool has_changes() const { return replicated_.has_changes(); }

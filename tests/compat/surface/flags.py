@@ -121,7 +121,6 @@ MUSTER = {
     "version": [""],
     "voters": [""],
     "voters add": ["name", "--forward"],
-    "voters disable-annex": ["", "--forward"],
     "voters enable-annex": ["", "--forward"],
     "voters lease": ["5s", "--forward"],
     "voters list": [""],

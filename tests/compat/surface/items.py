@@ -24,8 +24,9 @@ VARIANTS = ("event", "Event", "type", "Type", "step")
 BY_CHANCE = ("from_base64", "by_base64", "FromBase64", "ByBase64")
 # The endings of items that are null or absent unless the programs were built from a git checkout.
 BY_BUILD = ("version: .commit", ".agent.commit")
-# Recorded items that the changelog has withdrawn. No agent writes this file, and one that finds it ignores it.
-WITHDRAWN = ("content of the file key-variable",)
+# The beginnings of recorded items that the changelog has withdrawn.
+WITHDRAWN = ("content of the file key-variable", "muster voters disable-annex", "exit code of voters disable-annex",
+             "voters disable-annex: ")
 
 
 class Surface:

@@ -70,12 +70,10 @@ def collect_administration(voter: SingleVoter) -> None:
             call_until(api, "released", "lock-revoke", Name=hold["Name"], Token=hold["Token"])
             api.call("jobs")
             call_until(api, "released", "job-remove", Name=api.encoding)
-            for action in ("enable", "disable"):
-                api.call("voters-annex", {"Action": action})
+            api.call("voters-annex", {"Action": "enable"})
         client.acquire("revoked", 40, ttl=10)  # `muster revoke` waits for the end of this lease
         for line, code in (("revoke revoked --member=a", 0), ("revoke unknown", None), ("jobs list", 0),
-                           ("jobs remove job", 0), ("jobs remove unknown", None), ("voters enable-annex", 0),
-                           ("voters disable-annex", 0)):
+                           ("jobs remove job", 0), ("jobs remove unknown", None), ("voters enable-annex", 0)):
             voter.cli.run(line, until=code)
 
 

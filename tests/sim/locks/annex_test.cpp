@@ -1,4 +1,4 @@
-// Jobs and kept holds on their way to the annex and back.
+// Jobs and kept holds on their way to the annex.
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {
@@ -15,8 +15,8 @@ std::ptrdiff_t claim_jobs(LockCluster& c, std::size_t count, locks::State state)
                          [state](const JobClient* job) { return job->ended_as(state); });
 }
 
-election::Reply set_annex(LockCluster& c, bool enabled) {
-    const RequestId request = c.sim.leader_request(c.leader(), election::SetAnnex{enabled});
+election::Reply enable_annex(LockCluster& c) {
+    const RequestId request = c.sim.leader_request(c.leader(), election::EnableAnnex{});
     c.await([&] { return c.sim.leader_reply(request) != nullptr; }, 10s);
     return *c.sim.leader_reply(request);
 }
@@ -37,14 +37,13 @@ TEST_CASE("Annex: rows move there when they outgrow the record, and survive any 
     c.fail_over();
     CHECK(claim_jobs(c, 50, locks::State::Taken) == 50);
     CHECK(c.extension(c.leader()).kept.size() == 1);
-    CHECK_THAT(set_annex(c, false).error, Catch::Contains("would have 50, 1 and"));
 }
 
 TEST_CASE("Annex: a new leader lists the names and hosts of jobs and the ages of kept holds") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const bool enabled = GENERATE(false, true);
     if (enabled)
-        REQUIRE(set_annex(c, true).error.empty());
+        REQUIRE(enable_annex(c).error.empty());
     c.hold(3, {.name = "reboot", .keep = true});
     const TimePoint kept_at = c.sim.now();
     REQUIRE(claim_jobs(c, 1, locks::State::Claimed) == 1);
@@ -57,25 +56,6 @@ TEST_CASE("Annex: a new leader lists the names and hosts of jobs and the ages of
     REQUIRE(age_ms.has_value() == enabled);
     if (enabled)
         CHECK(std::chrono::abs(c.sim.now() - kept_at - std::chrono::milliseconds(*age_ms)) < 2s);
-}
-
-TEST_CASE("Annex: disabling waits for every voter and lasts until it is enabled") {
-    LockCluster c(GENERATE(from_range(seeds(1))));
-    REQUIRE(set_annex(c, true).error.empty());
-    REQUIRE(claim_jobs(c, 3, locks::State::Claimed) == 3);
-    CHECK(c.extension(c.leader()).jobs[0].member == c.sim.name(4));
-    const HostId absent = c.after(c.leader());
-    c.sim.kill(absent);
-    CHECK_THAT(set_annex(c, false).error, Catch::StartsWith(c.sim.name(absent)));
-    c.sim.boot(absent);
-    REQUIRE(set_annex(c, false).error.empty());
-    CHECK_FALSE(c.sim.node(absent).election()->stored_state().record->annex);
-    CHECK(c.extension(absent).jobs.size() == 3);
-    c.fail_over();
-    c.sim.run_for(2s);
-    CHECK(claim_jobs(c, 33, locks::State::Refused) == 1);
-    REQUIRE(set_annex(c, true).error.empty());
-    CHECK(claim_jobs(c, 33, locks::State::Claimed) == 1);
 }
 
 TEST_CASE("Annex: without it, the names of jobs use only the record's spare room") {
@@ -91,8 +71,6 @@ TEST_CASE("Annex: without it, the names of jobs use only the record's spare room
     CHECK_FALSE(record.annex);
     record.once.assign(election::max_once, {UINT64_MAX, UINT32_MAX});
     CHECK(election::greatest_size(record) <= election::max_extended_size);
-    REQUIRE(set_annex(c, false).error.empty());
-    CHECK(named() == 0);
 }
 
 TEST_CASE("Annex: a refused job names what keeps the annex from being used") {
@@ -107,8 +85,8 @@ TEST_CASE("Annex: a refused job names what keeps the annex from being used") {
     c.sim.kill(old);
     CHECK_THAT(refusal(), Catch::Contains(c.sim.name(old) + " is down"));
     c.sim.boot(old);
-    REQUIRE(set_annex(c, false).error.empty());
-    CHECK_THAT(refusal(), Catch::Contains("the annex is disabled"));
+    c.sim.run_for(5s);
+    CHECK(claim_jobs(c, 33, locks::State::Claimed) == 1);
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
     else
         changes_voters_ = agents_.voters() >= 3 && random_.chance(0.3);
     if (!drops_mirror_messages() && random_.chance(0.6))
-        later(1s, [this] { toggle_annex(); });
+        later(1s, [this] { enable_annex(); });
     world_.watch([this](HostId host, const Effects& effects) { aim(host, effects); });
     agents_.filter([this](const SentDatagram& sent) { return intercept(sent); });
     later(interval_, [this] { next(); });
@@ -212,10 +212,10 @@ void LockFaults::hand_over() {
     world_.leader_request(*leader, resign);
 }
 
-void LockFaults::toggle_annex() {
-    later(3s, [this] { toggle_annex(); });
-    if (const std::optional<HostId> leader = agents_.leader())
-        world_.leader_request(*leader, election::SetAnnex{random_.chance(0.7)});
+void LockFaults::enable_annex() {
+    later(3s, [this] { enable_annex(); });
+    if (const std::optional<HostId> leader = agents_.leader(); leader && random_.chance(0.5))
+        world_.leader_request(*leader, election::EnableAnnex{});
 }
 
 void LockFaults::change_voters() {

@@ -50,7 +50,7 @@ private:
     void change_clock(HostId host);
     void hand_over();
     void change_voters();
-    void toggle_annex();
+    void enable_annex();
     void lose_majority();
     void recover(HostId survivor);
 

@@ -177,7 +177,8 @@ TEST_CASE("Mirror: a voter does not answer the probe of a term that it has not s
 TEST_CASE("Mirror: grants wait for no slow disk, and a crash during a write needs no grace") {
     MirrorCluster c(GENERATE(from_range(seeds(1))));
     const bool annex = GENERATE(false, true);
-    c.sim.leader_request(c.x, election::SetAnnex{annex});
+    if (annex)
+        c.sim.leader_request(c.x, election::EnableAnnex{});
     c.hold(4, {.name = "reboot", .keep = true});
     REQUIRE(c.agents.record(c.x)->annex.has_value() == annex);
     const LockClient& other = c.hold(5, {.name = "x", .limit = 2, .ttl_ms = 60000});

@@ -270,7 +270,6 @@ TEST_CASE("Lock server: a full annex refuses newcomers and displaces no job that
     CHECK(leader.settle(Keep{leader.acquire({"last", 1})}).state == State::Kept);
     CHECK(leader.settle(ClaimJob{"last", 1, noon, day}).state == State::Claimed);
     CHECK(leader.settle(Keep{leader.acquire({"new", 2})}).reason == Reason::TooManyKept);
-    CHECK_FALSE(leader.server->want_annex(false, leader.record, leader.clocks));
 
     leader.clocks.walls.assign(3, noon + 2 * day - 60);
     CHECK(leader.settle(ClaimJob{"new", 1, noon + day, day}).reason == Reason::TooManyJobs);
@@ -284,11 +283,30 @@ TEST_CASE("Lock server: a full annex refuses newcomers and displaces no job that
 
 TEST_CASE("Lock server: the annex is not proposed unless every voter still supports it") {
     Leader leader;
-    CHECK_FALSE(leader.server->want_annex(true, leader.record, leader.clocks));
+    CHECK_FALSE(leader.server->want_annex(leader.record));
     leader.server->set_annex_supported(true);
-    REQUIRE(leader.server->want_annex(true, leader.record, leader.clocks));
+    REQUIRE(leader.server->want_annex(leader.record));
     leader.server->set_annex_supported(false);
     CHECK_FALSE(leader.server->propose(leader.record));
+}
+
+TEST_CASE("Lock server: an annex that is stored as disabled is used only on request") {
+    const AnnexMode mode = GENERATE(AnnexMode::WhenNeeded, AnnexMode::Disabled);
+    Extension full;
+    full.annex = mode;
+    for (Id id = 1; id <= max_jobs_in_record; ++id)
+        full.jobs.push_back(make_job({std::to_string(id), id, noon, 3600}, "n1"));
+    Leader leader;
+    leader.record = with_extension(leader.record, full);
+    leader.elect();
+    leader.server->set_annex_supported(true);
+    if (mode == AnnexMode::Disabled) {
+        CHECK(leader.settle(ClaimJob{"new", 1, noon, 3600}).reason == Reason::RecordFull);
+        REQUIRE(leader.server->want_annex(leader.record));
+    }
+    CHECK(leader.settle(ClaimJob{"new", 1, noon, 3600}).state == State::Claimed);
+    CHECK(leader.record.annex);
+    CHECK(read_extension(leader.record).extension.jobs.size() == max_jobs_in_record + 1);
 }
 
 TEST_CASE("Lock server: a period has one claimant, also across a failover") {

@@ -258,25 +258,22 @@ void LockDriver::propose(TimePoint now, Effects& effects) {
         election_.resign(now, effects);
         follow_leadership(now);
         deliver(now, effects);
-    } else if ((server_->has_proposal() || election_.annex_request()) && state.can_extend(now)) {
+    } else if ((server_->has_proposal() || election_.has_annex_request()) &&
+               state.can_extend(now)) {
         extend_record(now, effects);
     }
 }
 
-// Proposes the server's changes, together with an operator's change of the annex.
+// Proposes the server's changes, together with an operator's request for the annex.
 void LockDriver::extend_record(TimePoint now, Effects& effects) {
     const election::Election& state = *election_.election();
     const election::Record& record = *state.state().record;
     server_->set_annex_supported(voters_support_annex(state));
-    const std::optional<election::SetAnnex> request = election_.annex_request();
-    Result<void> accepted;
-    if (request) {
-        accepted = server_->want_annex(request->enabled, record,
-                                       {state.wall_clocks(now), record.voters.size()});
-    }
+    const bool is_requested = election_.has_annex_request();
+    const Result<void> accepted = is_requested ? server_->want_annex(record) : Result<void>();
     if (const auto next = server_->has_proposal() ? server_->propose(record) : std::nullopt)
         election_.extend_record(now, *next, effects);
-    if (request && (!accepted || !server_->has_changes()))
+    if (is_requested && (!accepted || !server_->has_changes()))
         election_.on_annex_proposed(now, accepted, effects);
 }
 

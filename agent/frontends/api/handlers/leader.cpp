@@ -148,10 +148,10 @@ public:
         submit(election::Recover{request.nodes, request.accept_annex_loss}, call);
     }
 
-    void set_annex(const SetAnnexRequest& request, const ElectionCall& call) {
-        if (request.action != "enable" && request.action != "disable")
-            return call.fail("field Action must be enable or disable");
-        submit(election::SetAnnex{request.action == "enable"}, call);
+    void enable_annex(const AnnexRequest& request, const ElectionCall& call) {
+        if (request.action != "enable")
+            return call.fail("field Action must be enable");
+        submit(election::EnableAnnex{}, call);
     }
 
 private:
@@ -184,7 +184,7 @@ void add_leader_handlers(Router& router, Backend& backend) {
     add(commands::leader_reset, &LeaderHandlers::reset);
     add(commands::voters_change, &LeaderHandlers::change_voters);
     add(commands::voters_recover, &LeaderHandlers::recover);
-    add(commands::voters_annex, &LeaderHandlers::set_annex);
+    add(commands::voters_annex, &LeaderHandlers::enable_annex);
 }
 
 }  // namespace muster::api
