@@ -424,9 +424,9 @@ void check_rings(const Facts& facts, Report& out) {
 
 void check_reload(const Facts& facts, Report& out) {
     if (!facts.reload_error.empty()) {
-        out.add(
-            {"the last reload failed, so the previous configuration is in use", facts.reload_error,
-             "correct that error and run muster reload; until then, a restart may fail"});
+        out.add({"the last reload failed, so the previous configuration is in use",
+                 facts.reload_error,
+                 "correct that error and run muster reload; until then, a restart may fail"});
     }
     if (!facts.needs_restart.empty()) {
         out.add({"changed settings are not in effect", format::join(facts.needs_restart),
