@@ -180,8 +180,9 @@ void DeliveryQueue::flush_batch(TimePoint now, std::vector<std::uint64_t>& skipp
 }
 
 bool DeliveryQueue::has_event_before(const Bytes& member, std::uint64_t seq) const {
+    // A start that has yet to run will get only the members that are live then.
     const auto is_earlier_start = [&](GroupId id) {
-        return id < seq && groups_.at(id).kind == history::Kind::Start;
+        return id < seq && groups_.at(id).kind == history::Kind::Start && groups_.at(id).running;
     };
     if (const auto starts = by_subject_.find(subject_of(history::Kind::Start, {}));
         starts != by_subject_.end() && gets_start_as_joins(*spec_) &&

@@ -65,5 +65,18 @@ TEST_CASE("Scheduler: another handler's later event waits for the joins of a sta
     CHECK(script.tick() == Started{"drop: 3"});
 }
 
+TEST_CASE("Scheduler: a start that waits behind a user event delays no other handler") {
+    using Started = std::vector<std::string>;
+    SchedulerScript script(
+        {handler_on("add", "member-join,user"), handler_on("drop", "member-failed")});
+    script.add("add", 1, history::Kind::UserEvent, "deploy");
+    script.add("add", 2, history::Kind::Start, "self");
+    script.add("drop", 3, history::Kind::MemberFailed, "n2");
+    script.pass(std::chrono::seconds(3));
+    CHECK(script.tick() == Started{"add: 1", "drop: 3"});
+    script.succeeds("add: 1");
+    CHECK(script.tick() == Started{"add: 2"});
+}
+
 }  // namespace
 }  // namespace muster::hooks
