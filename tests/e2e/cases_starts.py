@@ -73,6 +73,22 @@ def the_last_host_tells_its_hooks_and_watches_that_nobody_leads(run: Run) -> Non
 
 
 @case(budget=120, needs="muster")
+def a_busy_watch_learns_the_successor_after_its_agent_has_exited(run: Run) -> None:
+    cluster = run.cluster()
+    leader = cluster.add("muster", "a", data=True).start()
+    cluster.add("muster", "b").start(leader)
+    cluster.converge()
+    gate = Path(run.directory, "gate")
+    script = 'echo leader=$MUSTER_LEADER; until [ -e "$0" ]; do sleep 0.1; done'
+    watch = Background.muster(run, leader, "watch", "--on=unfenced-leader", "--", "sh", "-c", script, str(gate))
+    wait_until(lambda: "leader=a" in watch.output(), 30, watch.output)
+    leader.terminate()
+    gate.touch()
+    wait_until(lambda: "leader=b" in watch.output(), 30, watch.output)
+    check("leader=\n" not in watch.output(), watch.output())
+
+
+@case(budget=120, needs="muster")
 def after_a_boot_alone_a_new_watch_begins_at_start_and_muster_mine_waits(run: Run) -> None:
     cluster = run.cluster()
     first, last = (cluster.add("muster", data=True) for _ in range(2))

@@ -301,7 +301,10 @@ void Watcher::finish_leadership(Client& client, const api::WatchRecord& unhandle
         records.push_back(*std::move(record));
     while (!records.empty() && !is_leader_lost(records.back(), caller_.name))
         records.pop_back();
-    caller_.leader.clear();
+    const bool names_successor =
+        !records.empty() &&
+        records.back().change->event == history::to_string(history::Kind::UnfencedLeader);
+    caller_.leader = names_successor ? records.back().change->subject : Bytes();
     caller_.term.reset();
     caller_.quorum = false;
     is_agent_gone_ = true;
