@@ -66,5 +66,6 @@ def gets_share_a_reply_while_the_agent_announces_nothing(run):
         return int(agent.json("info")["api"]["requests"]) - before, time.monotonic() - began
 
     requests, seconds = requests_for("/v1/ring/status", 200)
-    # The cache expires every 5 s. The rest is for `muster info`, and for late announcements of the join.
-    check(requests <= seconds / 5 + 20, f"200 GETs made {requests} requests in {seconds:.1f} s")
+    # The status expires every 5 s, and the local ring every 0.1 s.
+    # The rest is for `muster info`, and for late announcements of the join.
+    check(requests <= seconds / 5 + seconds / 0.1 + 20, f"200 GETs made {requests} requests in {seconds:.1f} s")

@@ -30,7 +30,6 @@ public:
         : fetch_(std::move(fetch)), ttl_(ttl) {}
 
     // Passes `callback` a reply whose fetch began at `revision` of the agent's state, or later.
-    // REQUIRES: `revision` never falls.
     void get(TimePoint now, Callback callback, std::uint64_t revision = 0) {
         const bool is_current = revision == fetched_.revision;
         if (value_ && is_current && now - fetched_.time <= ttl_)

@@ -147,13 +147,17 @@ public:
              const Request& request = {}, Duration ttl = Cache::default_ttl) {
         cache(client, command, request, ttl).get(now(), use, connections_.revision());
     }
+    // Responds with a reply that is up to `ttl` old. If there is a `revision`, only a change of
+    // that ends the reply sooner, and other announcements do not.
     template <class Request, class Reply>
     void serve_cached(ApiClient& client, const api::Command<Request, Reply>& command,
-                      const Request& request, const Done& done, Duration ttl = Cache::default_ttl) {
+                      const Request& request, const Done& done, Duration ttl = Cache::default_ttl,
+                      std::optional<std::uint64_t> revision = {}) {
         const auto respond = [&command, done](const Cached& cached) {
             done(cached ? (*cached)->response<Reply>() : failure_response(command, cached.error()));
         };
-        get(respond, client, command, request, ttl);
+        cache(client, command, request, ttl)
+            .get(now(), respond, revision.value_or(connections_.revision()));
     }
     template <class Request, class Reply>
     void serve_past(const api::Command<Request, Reply>& command, const Request& request,

@@ -169,14 +169,30 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: each kind of ring request uses its own 
     CHECK(receive<api::RingRequest>(Past, "ring").seq == 7);
     get("/v1/ring", {{"at", "1970-01-01T00:00:01Z"}});
     CHECK(receive<api::RingRequest>(Past, "ring").time_ns == 1'000'000'000);
-    get("/v1/ring/status");
-    CHECK(receive<api::RingStatusRequest>(Broadcast, "ring-status").ring.empty());
-    get("/v1/ring/status", {{"ring", "cache"}});
-    CHECK(receive<api::RingStatusRequest>(Broadcast, "ring-status").ring == "cache");
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: only a change of the ring ends a cached ring status") {
+    const auto get_status = [this](const Bytes& fingerprint) {
+        announce();
+        get("/v1/ring/status", {{"ring", "cache"}});
+        CHECK(receive<api::RingRequest>(Rings, "ring").ring == "cache");
+        reply(Rings, {}, api::encode(api::RingReply{.fingerprint = fingerprint}));
+    };
+    for (const Bytes fingerprint : {"aa", "bb"}) {
+        get_status(fingerprint);
+        CHECK(receive<api::RingStatusRequest>(Broadcast, "ring-status").ring == "cache");
+        reply(Broadcast, {}, api::encode(api::RingStatusReply{.fingerprint = fingerprint}));
+        const Response first = response();
+        CHECK_THAT(*first.body, Contains(fingerprint));
+        get_status(fingerprint);
+        CHECK(response().body == first.body);
+    }
 }
 
 TEST_CASE_METHOD(RoutesFixture, "Routes: responses from the cache share one body") {
     get("/v1/ring/status");
+    receive<api::RingRequest>(Rings, "ring");
+    reply(Rings, {}, api::encode(api::RingReply{}));
     receive<api::RingStatusRequest>(Broadcast, "ring-status");
     reply(Broadcast, {}, api::encode(api::RingStatusReply{.ring = "default"}));
     const Response first = response();

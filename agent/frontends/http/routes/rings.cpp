@@ -1,6 +1,7 @@
 // The routes about rings.
 #include "agent/frontends/api/protocol/ring.h"
 #include "agent/frontends/http/routes.h"
+#include "swim/base/hash.h"
 
 namespace muster::http {
 namespace {
@@ -37,11 +38,16 @@ void serve_owners(Routes& routes, const api::RingOwnersRequest& request, const D
     routes.connections().rings.call(commands::ring_owners, request, respond);
 }
 
-// This queries all agents, so the result is cached for longer and the query has a short timeout.
+// This queries all agents, so the query has a short timeout, and its result is reused for longer.
+// Of this agent's announcements, only a change of the ring ends that.
 void serve_ring_status(Routes& routes, api::RingStatusRequest request, const Done& done) {
     request.timeout = ring_status_timeout;
-    routes.serve_cached(routes.connections().broadcast, commands::ring_status, request, done,
-                        ring_status_ttl);
+    const auto serve = [&routes, request, done](const Routes::Cached& ring) {
+        const Bytes fingerprint = ring ? (*ring)->as<api::RingReply>().fingerprint : Bytes();
+        routes.serve_cached(routes.connections().broadcast, commands::ring_status, request, done,
+                            ring_status_ttl, xxh3_64(fingerprint));
+    };
+    routes.get(serve, routes.connections().rings, commands::ring, api::RingRequest{request.ring});
 }
 
 }  // namespace
