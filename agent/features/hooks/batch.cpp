@@ -24,12 +24,17 @@ BatchedCall& call_for(std::vector<BatchedCall>& calls, history::Kind kind, unsig
 
 std::vector<BatchedCall> batch_in_order(const std::vector<BatchItem>& items) {
     std::vector<BatchedCall> calls;
-    std::map<Bytes, std::size_t> next;  // per name: the first call that may take its next change
+    // The first call that may take the next change with this name, or at this address.
+    std::map<Bytes, std::size_t> by_name;
+    std::map<Bytes, std::size_t> by_address;
     for (const BatchItem& item : items) {
-        BatchedCall& call =
-            call_for(calls, item.kind, item.attempts, next[item.name], max_batch_size);
+        const Bytes address = item.details.substr(0, item.details.find(' '));
+        const std::size_t first = std::max(by_name[item.name], by_address[address]);
+        BatchedCall& call = call_for(calls, item.kind, item.attempts, first, max_batch_size);
         call.items.push_back(item);
-        next[item.name] = static_cast<std::size_t>(&call - calls.data());
+        by_name[item.name] = static_cast<std::size_t>(&call - calls.data());
+        if (!address.empty())
+            by_address[address] = by_name[item.name];
     }
     return calls;
 }

@@ -29,8 +29,8 @@ struct BatchedCall {
 // breaker must stop a failing hook before they fill up.
 inline constexpr std::size_t max_batch_size = 200;
 
-// Groups all items into as few calls as possible while keeping the order for each name. An item
-// joins the first call of its kind that has room and does not precede a call with the same name.
+// Groups all items into as few calls as possible while keeping the order for each name, and for
+// each member address. An item joins the first call of its kind that has room and keeps that order.
 std::vector<BatchedCall> batch_in_order(const std::vector<BatchItem>& items);
 
 // Reduces one member's items to those that determine their net change (net_change.h): the first,

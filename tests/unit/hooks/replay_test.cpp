@@ -167,6 +167,16 @@ TEST_CASE("Scheduler: after a restart, a batch does not overtake a retry") {
     CHECK(script.tick() == Runs{"h: 2 4"});
 }
 
+TEST_CASE("batch_in_order: a join does not overtake a leave at its address") {
+    const bool takes_address = GENERATE(false, true);
+    const std::vector<BatchedCall> calls = batch_in_order(
+        {{1, Kind::MemberJoin, "a", 0, "10.0.0.1:7946 "},
+         {2, Kind::MemberLeave, "b", 0, "10.0.0.2:7946 "},
+         {3, Kind::MemberJoin, "c", 0, takes_address ? "10.0.0.2:7946 " : "10.0.0.3:7946 "}});
+    CHECK(calls.size() == (takes_address ? 3 : 2));
+    CHECK(calls.back().items.back().name == (takes_address ? "c" : "b"));
+}
+
 TEST_CASE("batch_in_order: splits a backlog into calls that fit the dead letter limit") {
     std::vector<BatchItem> gathered;
     for (std::uint64_t seq = 1; seq <= 600; ++seq)

@@ -47,7 +47,7 @@ public:
         delivery.kind = kind;
         delivery.subject = subject;
         delivery.event_ns = wall_ns();
-        delivery.details = "address and tags";
+        delivery.details = "address-of-" + subject + " tags";
         return delivery;
     }
 
