@@ -131,6 +131,10 @@ bool Filter::matches_name(BytesView member) const {
     return expressions_->matches_name(member);
 }
 
+bool Filter::is_selective() const {
+    return expressions_->member || !expressions_->tags.empty();
+}
+
 bool Filter::matches_tags(BytesView encoded) const {
     return expressions_->matches_tags(encoded);
 }

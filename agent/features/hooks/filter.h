@@ -32,6 +32,8 @@ public:
     const EventSet& on() const;
     bool matches_name(BytesView member) const;
     bool matches_tags(BytesView encoded) const;
+    // Returns true if `member` or `tags` can exclude a member.
+    bool is_selective() const;
 
 private:
     struct Expressions;

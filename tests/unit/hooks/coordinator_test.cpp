@@ -1,6 +1,7 @@
 // Tests the rules of hooks on the leader one by one. tests/sim/hooks tests them together.
 #include "agent/features/hooks/leader/coordinator.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 
 #include "agent/features/remote/call.h"
@@ -116,6 +117,27 @@ TEST_CASE("Coordinator: a return at another address replaces an inferred failure
     CHECK(line.run_for(20s) == Calls{"a: member-leave x", "a: member-join x"});
     line.see("a", about_x(Kind::MemberFailed, MemberState::Failed, "web", 2));
     CHECK(line.run_for(20s) == Calls{"a: member-failed x"});
+}
+
+TEST_CASE("Coordinator: a hook with a filter gets the failure at an address that gets no leave") {
+    const bool has_filter = GENERATE(false, true);
+    const bool is_taken = GENERATE(false, true);
+    Spec spec = on_leader();
+    spec.batch = 5s;
+    spec.member = has_filter ? "x" : "";
+    Settled line(spec);
+    line.see("a", after_restart(x_fails()));
+    Change y_joins = x_joins("db", is_taken ? 1 : 3);
+    y_joins.subject = "y";
+    line.see("a", y_joins);
+    line.see("a", x_joins("web", 2));
+    const Calls calls = line.run_for(20s);
+    const auto count = [&](const char* call) {
+        return std::count(calls.begin(), calls.end(), call);
+    };
+    CHECK(count("a: member-failed x") == (has_filter && is_taken ? 1 : 0));
+    CHECK(count("a: member-leave x") == (is_taken ? 0 : 1));
+    CHECK_THAT(calls.back(), Catch::Contains("member-join"));
 }
 
 TEST_CASE("Coordinator: a move does not overtake the held failure of its address's last owner") {

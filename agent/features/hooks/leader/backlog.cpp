@@ -9,6 +9,8 @@ void Backlog::add(const Item& item) {
         heads_.insert(item.seq);
     topic.seqs.insert(item.seq);
     topic.ltimes.insert(item.ltime);
+    if (item.abandons_address && item.address != topic.address)
+        topic.last_abandoning = item.seq;
     if (item.replaces_earlier) {
         topic.last_replacing = item.seq;
         topic.address = item.address;
@@ -36,12 +38,12 @@ void Backlog::remove(std::uint64_t seq) {
     items_.erase(seq);
 }
 
-// An old address needs a call that removes it. A failure need not be that call, because the history
-// has a leave for the address.
+// An old address needs a call that removes it. A failure need not be that call if the address gets
+// a leave, or if the hook gets the join of its new owner.
 bool Backlog::is_superseded(const Item& item) const {
     const Topic& topic = topics_.at(item.topic);
-    return item.seq < topic.last_replacing &&
-           (item.address == topic.address || item.value == value::failed);
+    const bool is_address_covered = item.value == value::failed && item.seq > topic.last_abandoning;
+    return item.seq < topic.last_replacing && (item.address == topic.address || is_address_covered);
 }
 
 Backlog::Item* Backlog::find(std::uint64_t seq) {

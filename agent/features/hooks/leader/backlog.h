@@ -29,6 +29,7 @@ public:
         std::multiset<std::uint64_t> ltimes;
         std::uint64_t last_replacing = 0;         // the last item with `replaces_earlier`
         Endpoint address;                         // of that item
+        std::uint64_t last_abandoning = 0;        // the last move with `abandons_address`
         std::uint64_t old_through = 0;            // the last item from before another host's call
         TimePoint held_until = TimePoint::min();  // applies to the same items
         bool is_running = false;

@@ -66,6 +66,8 @@ std::optional<Observation> observe_member(const Change& change, const Filter& fi
         seen.value = change.to == MemberState::Left ? value::left : value::failed;
     }
     seen.replaces_earlier = is_presence;
+    seen.abandons_address = change.kind == Kind::MemberJoin && change.from == MemberState::Failed &&
+                            filter.is_selective();
     seen.is_doubtful = is_suspect || seen.value == value::failed;
     seen.is_inferred = seen.value == value::failed && change.cause == history::cause_restart;
     return seen;

@@ -35,6 +35,8 @@ struct Observation {
     // The call makes earlier calls with this subject and address unnecessary. A join does, but an
     // update does not.
     bool replaces_earlier = false;
+    // A join without a leave of the old address, whose new owner the hook may never hear of.
+    bool abandons_address = false;
     bool is_doubtful = false;  // a fault of this agent's own link could have caused it
     bool is_inferred = false;  // a failure that may have been a leave while this agent was down
     bool is_local = false;     // other hosts may see another event, so only a call is logged
