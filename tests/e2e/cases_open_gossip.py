@@ -100,6 +100,22 @@ def an_overwritten_host_list_does_not_hide_a_lost_identity(run):
         keyring.unlink(missing_ok=True)
 
 
+@case(needs="muster", budget=90)
+def a_host_that_has_used_a_shared_keyring_meanwhile_can_rejoin_with_its_identity(run):
+    cluster = run.cluster()
+    first, agent = (cluster.add("muster", data=True, rpc=False) for _ in range(2))
+    form_enrolled([first, agent])
+    agent.terminate()
+    identity = f"--identity={identity_of(agent)}"
+    agent.extra.remove(identity)
+    (data_of(agent) / "hosts").unlink()
+    (data_of(agent) / "keyring").unlink(missing_ok=True)
+    succeeds(agent, "keygen", f"--keyring={data_of(agent)}/keyring")
+    agent.start().terminate()
+    agent.extra.append(identity)
+    succeeds(agent.start(), "wait", "--members=2", "--timeout=30s")
+
+
 @case(needs="muster")
 def doctor_reports_a_keyring_that_other_users_can_read(run):
     cluster = run.cluster()
