@@ -4,6 +4,8 @@
 
 #define TOML_EXCEPTIONS 0
 #define TOML_ENABLE_FORMATTERS 0
+// The parser recurses, and a reload runs it on a thread with a small stack.
+#define TOML_MAX_NESTED_VALUES 16
 // Some of toml++'s assertions fail on invalid input such as `[/` or `a = [}`, which it then reports
 // correctly. They are turned off here. With NDEBUG, it would let the compiler assume that they
 // hold.

@@ -756,6 +756,11 @@ TEST_CASE("load: a key with too many dotted parts is refused before it is parsed
               .empty());
 }
 
+TEST_CASE("load: deeply nested values are refused") {
+    const std::string nested = std::string(17, '[') + std::string(17, ']');
+    CHECK_THAT(with_file("join = " + nested).errors(), Catch::Contains("nested value depth"));
+}
+
 TEST_CASE("load: names typographic dashes and quotes in flags and variables") {
     CHECK(World{}.errors({"–rpc-auth", "secret"}) ==
           "'–rpc-auth' has a typographic dash (type --rpc-auth with the hyphen key)");
