@@ -12,11 +12,10 @@ void AccusationCounter::note_lost(TimePoint now, BytesView name) {
 
 void AccusationCounter::note_accusation(TimePoint now, BytesView accuser,
                                         const MemberTable& table) {
-    const bool has_lost_one = now < one_lost_until_;
-    const Member* const other = table.find(has_lost_one ? BytesView(last_lost_) : accuser);
+    const Member* const other = table.find(accuser);
     // A brief outage can end before this node probes the member, but not before another does.
-    const bool has_had_trouble =
-        has_lost_one || (other != nullptr && now < other->state_change + recent);
+    const bool has_had_trouble = (accuser == last_lost_ && now < one_lost_until_) ||
+                                 (other != nullptr && now < other->state_change + recent);
     // Without a third member, nothing shows which end of the link is at fault.
     const bool has_witness = table.live() > (other != nullptr && other->is_live() ? 2U : 1U);
     if (!has_had_trouble || now < several_lost_until_ || !has_witness)

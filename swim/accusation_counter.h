@@ -1,7 +1,6 @@
 // Counts the suspicions of this node that point to a fault of its own, for diagnostics. Pure.
 //
-// A member with a bad link suspects its healthy peers, and others relay that under their own names.
-// The accuser's name therefore proves little. But a healthy node loses only that one member,
+// A member with a bad link suspects its healthy peers. But a healthy node loses only that accuser,
 // whereas a node with a bad link loses several, and a stalled one loses none.
 #pragma once
 
@@ -18,7 +17,7 @@ class AccusationCounter {
 public:
     // Records that a member has failed this node's probe, or has been declared dead.
     void note_lost(TimePoint now, BytesView name);
-    // Records a suspicion or verdict that this node refutes. It does not count if one other member
+    // Records a suspicion or verdict that this node refutes. It does not count if the accuser
     // alone has had recent trouble, and a third member is live.
     void note_accusation(TimePoint now, BytesView accuser, const MemberTable& table);
 

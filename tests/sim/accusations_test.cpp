@@ -42,6 +42,24 @@ TEST_CASE("Accusations: a host with a fault counts them, and its healthy peers d
     }
 }
 
+TEST_CASE("Accusations: a host that loses packets counts most of them, and its peers few") {
+    std::uint64_t refuted = 0;
+    std::uint64_t counted = 0;
+    std::uint64_t counted_by_peer = 0;
+    for (const std::uint64_t seed : seeds(20)) {
+        Sim sim{seed};
+        sim.start(8);
+        sim.run_for(2min);
+        sim.network().set_host_loss(2, /*in=*/0.45, /*out=*/0);
+        sim.run_for(150s);
+        refuted += sim.node(2).stats().refutations;
+        counted += sim.node(2).stats().accusations;
+        counted_by_peer += sim.node(0).stats().accusations;
+    }
+    CHECK(counted > refuted * 3 / 4);
+    CHECK(counted_by_peer < counted / 10);
+}
+
 TEST_CASE("Accusations: a host with a bad link counts them even if it has only one peer") {
     Sim sim{GENERATE(from_range(seeds(2)))};
     sim.start(2);
