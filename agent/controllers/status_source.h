@@ -8,13 +8,11 @@ namespace muster {
 
 class StatusSource {
 public:
+    virtual ~StatusSource() = default;
     virtual void add_stats(api::Stats&) const {}
     virtual void add_findings(diagnostics::Report&) const = 0;
     // Called for every `stats` request, so it must be cheap. Its findings are ignored.
     virtual void add_warnings(diagnostics::Report&) const {}
-
-protected:
-    ~StatusSource() = default;
 };
 
 }  // namespace muster

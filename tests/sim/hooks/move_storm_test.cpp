@@ -173,7 +173,8 @@ TEST_CASE("Move storm: new addresses after a power cut cause no false event and 
     MoveStorm storm(seed);
     storm.cut_power();
     storm.cut_power();
-    CHECK(storm.faults() == std::set<std::string>());
+    CAPTURE(storm.faults());
+    CHECK(storm.faults().empty());
 }
 
 }  // namespace
