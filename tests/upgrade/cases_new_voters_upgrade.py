@@ -45,6 +45,9 @@ def a_released_voter_reads_the_last_term_beside_the_voters_that_a_member_lists(r
     before = member.json("leader")["term"]
     old.kill()
     cluster.converge()
-    succeeds(use(new, release).start(member), "wait", "--leader", "--voters=1", "--timeout=30s")
+    use(new, release).start(member)
+    wait_until(lambda: f"lists: {old.name}" in new.cli("leader").stdout, 30, "the name of the old voter")
+    succeeds(member, "force-leave", "--prune", old.name)
+    succeeds(new, "wait", "--leader", "--voters=1", "--timeout=30s")
     after = new.json("leader")["term"]
     check(after > before, f"the term went from {before} to {after}")
