@@ -91,10 +91,10 @@ show_progress() {
 }
 
 say "Install any missing packages for the build"
-# clang only makes the build faster, so it is no reason to ask for root.
-sets=(build demo)
-[ -z "$(missing_packages "${sets[@]}")" ] || sets+=(quick)
-check_cmake && install_packages "${sets[@]}" || { echo "demo: failed"; exit 1; }
+has_packages() { [ -z "$(missing_packages build demo)" ]; }
+# clang only makes the build faster, so it is no reason to ask for root, or to fail.
+check_toolchain && { has_packages || install_packages build demo quick || has_packages; } ||
+    { echo "demo: failed"; exit 1; }
 echo "all packages are installed"
 
 say "Build musterd and muster (the first build takes several minutes)"

@@ -13,7 +13,7 @@ source tests/support/packages.sh
 # A user who must install Python by hand gets the quick suites' packages in the same command.
 sets=(runner)
 [ "$(package_manager)" = apt ] || has_package python3 || sets+=(build unit lint harness faults)
-check_cmake && install_packages "${sets[@]}" || exit 1
+check_toolchain && install_packages "${sets[@]}" || exit 1
 check_version python3 "$(/usr/bin/python3 --version | cut -d ' ' -f 2)" "this system has" || exit 1
 # Debian's Python sees the modules that Debian's packages install. -I ignores the user's settings.
 exec /usr/bin/python3 -I -B -c '

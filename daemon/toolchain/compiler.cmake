@@ -4,8 +4,8 @@ include(CheckCXXSourceCompiles)
 if(CMAKE_SIZEOF_VOID_P LESS 8)
     message(FATAL_ERROR "muster needs a 64-bit system, but ${CMAKE_CXX_COMPILER} builds 32-bit programs.")
 endif()
-set(oldest_GNU 12)
-set(oldest_Clang 14)
+set(oldest_GNU 16)
+set(oldest_Clang 22)
 if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
     message(FATAL_ERROR "muster needs at least g++ ${oldest_GNU} or clang ${oldest_Clang}, "
         "but ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}.")
@@ -46,8 +46,11 @@ target_compile_options(muster_options INTERFACE
     # Keeps the checkout's path out of __FILE__, so that ccache can share unity builds between clones.
     -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
     -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow
-    # g++ 12 reports false positives for moved variants at -O2. The sanitizers find the real cases.
+    # g++ reports false positives for moved variants at -O2. The sanitizers find the real cases.
     $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
+    # clang reports Catch2's __COUNTER__ and hopscotch-map's std::aligned_storage.
+    # g++ still finds deprecated names in our code.
+    "$<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions;-Wno-deprecated-declarations>"
     # g++ treats the sources of a unity build as headers.
     $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${MUSTER_UNITY}>>:-Wno-subobject-linkage>
     # In a unity build, one source's names shadow another's. Other builds still warn.
@@ -62,9 +65,8 @@ if(MUSTER_SANITIZE)
         target_compile_options(muster_options INTERFACE -Wno-tsan)
     endif()
     if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND MUSTER_SANITIZE MATCHES "undefined")
-        # `function` breaks coroutines in clang 14. `vptr` probes memory through a pipe, and so fails in
-        # tests that exhaust the file descriptors.
-        target_compile_options(muster_options INTERFACE -fno-sanitize=function,vptr)
+        # `vptr` probes memory through a pipe, and so fails in tests that exhaust the file descriptors.
+        target_compile_options(muster_options INTERFACE -fno-sanitize=vptr)
     endif()
 endif()
 if(MUSTER_FUZZ)

@@ -8,20 +8,20 @@
 
 # The names are Debian's. "a|b" is the first of these that is installed, or else that apt offers.
 declare -gA package_sets=(
-    [build]="g++ cmake ninja-build
+    [build]="binutils ninja-build
              libasio-dev libboost-dev libmsgpack-cxx-dev libcli11-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
              libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev libevent-dev
              libkainjow-mustache-dev"
     [demo]="util-linux"
-    [quick]="clang"
+    [quick]="clang-22"
     [deb]="dpkg-dev file"
     [pip]="python3-pip python3-setuptools python3-venv python3-wheel"
     [image]="umoci"
-    [cross-amd64]="g++-x86-64-linux-gnu"
-    [cross-arm64]="g++-aarch64-linux-gnu"
+    [cross-amd64]="binutils-x86-64-linux-gnu clang-22 libc6-dev-amd64-cross"
+    [cross-arm64]="binutils-aarch64-linux-gnu clang-22 libc6-dev-arm64-cross"
 )
 
-declare -gA oldest_versions=([cmake]=3.25 [g++]=12)
+declare -gA oldest_versions=([cmake]=4.4 [g++]=16)
 
 # How to recognise a package on another distribution. By default, it is a command of the same name.
 declare -gA package_probes=(
@@ -39,6 +39,8 @@ declare -gA package_probes=(
     [libxxhash-dev]="header xxhash.h"
     [libtsl-hopscotch-map-dev]="header tsl/bhopscotch_set.h"
     [libevent-dev]="header event2/http.h"
+    [binutils]="command nm"
+    [clang-22]="command clang++"
     [dpkg-dev]="command dpkg-shlibdeps"
     [ninja-build]="command ninja"
     [util-linux]="command setpriv"
@@ -46,9 +48,8 @@ declare -gA package_probes=(
 
 # Each package's name on Fedora and on Arch.
 declare -gA other_names=(
-    [clang]="clang clang"
-    [cmake]="cmake cmake"
-    [g++]="gcc-c++ gcc"
+    [binutils]="binutils binutils"
+    [clang-22]="clang clang"
     [libasio-dev]="asio-devel asio"
     [libboost-dev]="boost-devel boost"
     [libcli11-dev]="cli11-devel cli11"
@@ -192,10 +193,23 @@ check_version() {
     fi
 }
 
-# An old CMake would only say that it cannot read the presets. CMake itself checks the compiler.
-check_cmake() {
-    ! command -v cmake >/dev/null ||
-        check_version cmake "$(cmake --version | sed -n '1s/.* version //p')" "this system has"
+# check_command NAME: fails with a message if this command is missing or too old.
+check_command() {
+    local version
+    version=$("$1" --version 2>/dev/null | sed -nE '1s/\([^)]*\)//g; 1p' | grep -oP '[ v]\K\d+(\.\d+)+') || {
+        echo "muster needs $1 ${oldest_versions[$1]} or later, but this system has none." >&2
+        return 1
+    }
+    check_version "$1" "$version" "this system has"
+}
+
+# Debian's own compiler and CMake are too old, so no set has them. CMake checks a compiler that CXX names.
+check_toolchain() {
+    local status=0
+    check_command cmake || status=1
+    [ -n "${CXX:-}" ] || check_command g++ || status=1
+    [ "$status" = 0 ] || echo 'See "The compiler and CMake" in docs/internals/packaging.md.' >&2
+    return "$status"
 }
 
 # Prints the command prefix that gives root: nothing, or sudo. Fails if there is none.

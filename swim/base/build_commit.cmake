@@ -1,7 +1,7 @@
 # Writes the C++ source that defines build_commit(). Leaves the file untouched if it is up to date.
 #
 #     cmake -DSOURCE=CHECKOUT -DOUTPUT=build_commit.cpp -P build_commit.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # Without --git-dir, an archive that was unpacked in another repository would get that one's commit.
 execute_process(COMMAND git --git-dir=${SOURCE}/.git rev-parse --verify --quiet HEAD

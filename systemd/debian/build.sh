@@ -8,7 +8,7 @@ if [ "$#" != 0 ]; then
 fi
 cd "$(dirname "$0")/../.."
 source daemon/toolchain/packages.sh
-check_cmake
+check_toolchain
 install_packages build deb
 
 # The tests need more packages. An existing build keeps its settings.

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs the README's two commands on a copy of this checkout, in a bare Debian made with debootstrap.
 # Prints the wall and CPU time of each, including the installation of its packages.
-# It needs root and a Debian mirror. It builds everything, so only tests/run.sh --full includes it.
+# It needs root, a Debian mirror and micromamba. It builds everything, so only tests/run.sh --full includes it.
 set -euo pipefail
 
 usage() {
@@ -77,6 +77,24 @@ marker=$folder/muster-bare-$release
 exec 9>>"$marker"
 flock --nonblock 9 || fail "--keep: another run is using $folder"
 
+# add_toolchain ROOT: installs the g++ and CMake that muster needs, which Debian lacks, from conda-forge.
+add_toolchain() {
+    local machine platform name
+    machine=$(uname -m)
+    platform=linux-${machine#x86_}
+    for name in "gxx_impl_$platform=${oldest_versions[g++]}" "cmake=${oldest_versions[cmake]}"; do
+        micromamba create --yes --quiet --always-copy --override-channels --channel conda-forge \
+            --prefix "$1/opt/${name%%[_=]*}" --relocate-prefix "/opt/${name%%[_=]*}" "$name"
+    done
+    ln -s /opt/cmake/bin/{cmake,cpack,ctest} "$1/usr/local/bin/"
+    for name in g++ c++; do
+        printf '#!/bin/sh\nexec /opt/gxx/bin/%s-conda-linux-gnu-g++ --sysroot=/ "$@"\n' "$machine" |
+            install /dev/stdin "$1/usr/local/bin/$name"
+    done
+    echo /opt/gxx/lib >"$1/etc/ld.so.conf.d/00-gxx.conf"
+    ldconfig -r "$1"
+}
+
 root=$folder/root
 if [ -d "$root" ]; then
     echo "# Reusing the system in $root, with the packages that earlier runs installed"
@@ -87,6 +105,7 @@ else
         tail "$folder/debootstrap.log" >&2
         fail "debootstrap failed. Is a mirror reachable?"
     fi
+    add_toolchain "$root.new"
     mv "$root.new" "$root"
 fi
 home=/root

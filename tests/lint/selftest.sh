@@ -56,11 +56,11 @@ clean
 mkdir -p "$tree/tests/support" "$tree/daemon/toolchain"
 cp "$repository/daemon/toolchain/packages.sh" "$tree/daemon/toolchain/"
 cp "$repository/tests/support/packages.sh" "$tree/tests/support/"
-plant docs/dependencies.md '| `g++` | it builds | |'
+plant docs/dependencies.md '| `ninja-build` | it builds | |'
 plant tests/README.md '## Packages'
 plant tests/README.md '| `libfoo-dev` | nothing | |'
 said=$(bash "$lints/dependencies.sh" "$tree")
-expect "a package without a reason" 'dependency\] cmake is not there' "$said"
+expect "a package without a reason" 'dependency\] nettle-dev is not there' "$said"
 expect "a reason without a package" 'dependency\] libfoo-dev is there' "$said"
 
 # ---- layers ----
@@ -171,7 +171,7 @@ expect "no valid fault" '^5 found' "$said"
 # ---- purity: checks compiled code, whichever headers it includes ----
 clean
 archive() { # archive FILE SOURCE
-    "$cxx" -std=c++20 -x c++ -c -o "$tree/$1.cpp.o" - <<<"$2" &&
+    "$cxx" -std=c++23 -x c++ -c -o "$tree/$1.cpp.o" - <<<"$2" &&
         ar rc "$tree/lib$1.a" "$tree/$1.cpp.o"
 }
 while IFS='|' read -r name symbol source; do

@@ -42,13 +42,14 @@ class Compilers(ProjectTest):
         self.assertEqual(status, 0, output)
         return "clang++" in output
 
-    @unittest.skipUnless(shutil.which("clang++"), "needs clang")
+    @unittest.skipUnless(shutil.which("clang++-22"), "needs clang")
     def test_clang_is_not_chosen_if_it_cannot_compile_fmt(self) -> None:
         self.assertFalse(self.chooses_clang("#ifdef FMT_HEADER_ONLY\n#error\n#endif\n"))
 
     def test_clang_is_chosen_on_debian(self) -> None:
-        if self.bash("source tests/support/packages.sh && debian_version && command -v clang++")[0] != 0:
-            self.skipTest("needs Debian 12 or 13 with clang")
+        if self.bash("source tests/support/packages.sh && debian_version && "
+                     "clang++-22 -x c++ -E -dM -include version /dev/null | grep '_GLIBCXX_RELEASE 16'")[0] != 0:
+            self.skipTest("needs Debian 12 or 13, and a clang that uses the library of g++ 16")
         self.assertTrue(self.chooses_clang("#include_next <fmt/format.h>\n"))
 
     @unittest.skipUnless(platform.machine() == "x86_64", "needs -m32")

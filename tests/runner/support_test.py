@@ -74,10 +74,10 @@ class Packages(ScriptTest):
             self.assertEqual(status, expected)
             self.assertRegex(output, r"(?s)recommends libasio-dev\n.*missing: libre2-dev\n")
 
-    def test_nothing_is_installed_if_the_compiler_is_too_old(self) -> None:
-        self.assertEqual(self.install("debian 12", "g++", {"g++": "4:11.2.0-1"}),
-                         (1, "apt-get update\nmuster needs g++ 12 or later, but apt offers 11.2.0-1.\n"))
-        self.assertEqual(self.install("debian 12", "g++", {"g++": "4:12.2.0-3"})[0], 0)
+    def test_nothing_is_installed_if_a_package_is_too_old(self) -> None:
+        self.assertEqual(self.install("debian 12", "python3", {"python3": "1:3.9.2-3"}),
+                         (1, "apt-get update\nmuster needs python3 3.11 or later, but apt offers 3.9.2-3.\n"))
+        self.assertEqual(self.install("debian 12", "python3", {"python3": "3.11.2-1"})[0], 0)
 
     def test_a_misspelt_set_is_refused(self) -> None:
         for function in ("packages_in", "missing_packages", "install_packages"):
@@ -89,11 +89,21 @@ class Packages(ScriptTest):
         sets = " ".join(name for step in suites.STEPS for name in step.packages)
         self.assertEqual(self.bash(f"source tests/support/packages.sh; check_sets {sets}"), (0, ""))
 
-    def test_an_old_cmake_is_refused(self) -> None:
-        check = "source daemon/toolchain/packages.sh; cmake() { echo cmake version %s; }; check_cmake"
-        self.assertEqual(self.bash(check % "3.9.6"),
-                         (1, "muster needs cmake 3.25 or later, but this system has 3.9.6.\n"))
-        self.assertEqual(self.bash(check % "4.0.1"), (0, ""))
+    def check_toolchain(self, cmake: str, compiler: str, cxx: str = "") -> tuple[int, str]:
+        return self.bash(f"source daemon/toolchain/packages.sh; cmake() {{ echo '{cmake}'; }}; "
+                         f"g++() {{ echo '{compiler}'; }}; CXX={cxx} check_toolchain")
+
+    def test_an_old_or_missing_toolchain_is_refused(self) -> None:
+        status, output = self.check_toolchain("", "g++ (Debian 14.2.0-19) 14.2.0")
+        self.assertEqual(status, 1)
+        self.assertRegex(output, r"^muster needs cmake 4.4 or later, but this system has none.\n"
+                                 r"muster needs g\+\+ 16 or later, but this system has 14.2.0.\nSee .*packaging.md")
+        self.assertEqual(self.check_toolchain("cmake version 3.31.6", "g++ (GCC) 16.1.1")[0], 1)
+
+    def test_a_current_toolchain_is_accepted(self) -> None:
+        self.assertEqual(self.check_toolchain("cmake version 4.10.0", "g++ (GCC) 16.1.1 20260501 (Red Hat 16.1.1-2)"),
+                         (0, ""))
+        self.assertEqual(self.check_toolchain("cmake version 4.4.0", "", cxx="clang++-22"), (0, ""))
 
     def test_fedora_and_arch_get_one_command_for_what_is_missing(self) -> None:
         self.write("include/asio.hpp", "")
@@ -125,8 +135,8 @@ class Configure(ScriptTest):
         return " ".join(output.split())
 
     def test_an_old_compiler_is_refused(self) -> None:
-        output = self.configure("-DCMAKE_CXX_COMPILER=g++ -DCMAKE_CXX_FLAGS='-U__GNUC__ -D__GNUC__=11'")
-        self.assertRegex(output, r"needs at least g\+\+ 12 or clang 14, but \S+ is version 11\.")
+        output = self.configure("-DCMAKE_CXX_COMPILER=g++ -DCMAKE_CXX_FLAGS='-U__GNUC__ -D__GNUC__=15'")
+        self.assertRegex(output, r"needs at least g\+\+ 16 or clang 22, but \S+ is version 15\.")
 
     def test_every_missing_library_is_named(self) -> None:
         self.write("root/usr/include/asio.hpp", "")
@@ -142,7 +152,7 @@ class Warnings(ScriptTest):
             "version": 6, "buildPresets": [{"name": "release", "configurePreset": "release"}],
             "configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build/release",
                                   "cacheVariables": {"CMAKE_CXX_COMPILER_LAUNCHER": launcher}}]}))
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(a CXX)\nadd_library(a a.cpp)\n")
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(a CXX)\nadd_library(a a.cpp)\n")
         self.write("a.cpp", "#warning planted\n")
         self.assertEqual(self.bash("cmake --preset release && cmake --build --preset release")[0], 0)
         status, output = self.bash("bash tests/support/build.sh release a")
@@ -164,10 +174,10 @@ class CompilerCache(ScriptTest):
         self.assertEqual(self.bash(command), (0, "/checkout /bin/echo compiled\n"))
 
 
-@unittest.skipUnless(shutil.which("ccache") and shutil.which("clang++"), "needs ccache and clang")
+@unittest.skipUnless(shutil.which("ccache") and shutil.which("clang++-22"), "needs ccache and clang")
 class PrecompiledHeaders(ScriptTest):
     def clone(self, name: str) -> None:
-        self.write(f"{name}/CMakeLists.txt", """cmake_minimum_required(VERSION 3.25)
+        self.write(f"{name}/CMakeLists.txt", """cmake_minimum_required(VERSION 4.4)
             project(a CXX)
             set(CMAKE_CXX_COMPILER_LAUNCHER sh ../../daemon/toolchain/cached.sh ${PROJECT_SOURCE_DIR})
             add_executable(a a.cpp)
@@ -176,7 +186,7 @@ class PrecompiledHeaders(ScriptTest):
         self.write(f"{name}/a.cpp", "int main() { return value; }\n")
         self.write(f"{name}/outer.h", '#include "inner.h"\n')
         self.set_value(name, 11)
-        self.assertEqual(self.bash(f"CXX=clang++ cmake -G Ninja -S {name} -B {name}/build")[0], 0)
+        self.assertEqual(self.bash(f"CXX=clang++-22 cmake -G Ninja -S {name} -B {name}/build")[0], 0)
 
     def set_value(self, clone: str, value: int) -> None:
         self.write(f"{clone}/inner.h", f"#pragma once\nconstexpr int value = {value};\n")

@@ -6,17 +6,17 @@ package_sets+=(
     [runner]="python3"
     [ccache]="ccache"
     [sudo]="sudo"
-    [speed]="ccache clang mold iproute2"
-    [unit]="binutils libcatch2-dev|catch2 tzdata"
+    [speed]="ccache clang-22 mold iproute2"
+    [unit]="libcatch2-dev|catch2 tzdata"
     [git]="git"
     [lint]="git mandoc shellcheck"
-    [clang]="clang libclang-rt-dev"
+    [clang]="clang-22 libclang-rt-22-dev"
     [format]="clang-format-19"
-    [tidy]="clang-tidy"
+    [tidy]="clang-tidy-22"
     [python]="flake8 mypy"
     [harness]="curl procps util-linux"
     [faults]="iproute2 nftables"
-    [e2e]="golang-go jq nodejs openssl strace tmux tzdata python3-jsonschema python3-yaml"
+    [e2e]="golang-go jq openssl strace tmux tzdata python3-jsonschema python3-yaml"
     [monitoring]="python3-yaml"
     [proxies]="libpcre2-8-0 libssl3t64|libssl3 liblua5.3-0 liblua5.4-0 libjemalloc2
                libopentracing-c-wrapper0t64|libopentracing-c-wrapper0"
@@ -30,18 +30,16 @@ package_sets+=(
     [package]="fish lintian man-db zsh"
     [systemd]="systemd-container"
     [page]="chromium chromium-driver fonts-dejavu-core python3-selenium"
-    [javascript]="nodejs npm"
     [bench]="libbenchmark-dev valgrind"
     [grpc]="python3-grpcio"
 )
 
-oldest_versions+=([python3]=3.11)
+oldest_versions+=([node]=26 [python3]=3.11)
 
 package_probes+=(
     [catch2]="header catch2"
     [libcatch2-dev]="header catch2"
     [tzdata]="file /usr/share/zoneinfo/Europe/London"
-    [binutils]="command nm"
     [procps]="command pgrep"
     [iproute2]="command ip"
     [nftables]="command nft"
@@ -54,7 +52,6 @@ package_probes+=(
 
 # Only the packages of the quick suites.
 other_names+=(
-    [binutils]="binutils binutils"
     [curl]="curl curl"
     [git]="git git"
     [iproute2]="iproute iproute2"
