@@ -18,8 +18,6 @@ case $1 in
     npm)
         wanted=(consul@2.0.1) result=node_modules
         installer=(npm install --silent --ignore-scripts --no-audit --no-fund --no-update-notifier)
-        source "$here/../support/packages.sh"
-        command -v npm >/dev/null || install_packages javascript >&2 || true
         ;;
     *) echo "usage: install.sh programs|npm" >&2 && exit 2 ;;
 esac

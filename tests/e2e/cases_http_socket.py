@@ -256,7 +256,7 @@ def the_http_socket_examples_for_go_and_node_set_a_tag_and_send_an_event(run):
     agent = with_socket(run.cluster().add("muster")).start()
     environment = os.environ | {"SOCKET": path_of(agent), "GOCACHE": f"{ROOT}/build/go-cache", "GOPROXY": "off"}
     for command in (["go", "run", "deploy.go"], ["node", "deploy.mjs"]):
-        check(shutil.which(command[0]), "install golang-go and nodejs")
+        check(shutil.which(command[0]), "install golang-go and Node.js")
         version = f"from-{command[0]}"
         done = subprocess.run([*command, version], cwd=EXAMPLES, env=environment, capture_output=True, text=True,
                               timeout=240)

@@ -51,10 +51,7 @@ check_python() {
 # Debian's ESLint is too old for current JavaScript, so a pinned version comes from npm.
 install_eslint() {
     source tests/support/packages.sh
-    if ! command -v npm >/dev/null; then
-        root_prefix >/dev/null || { echo "run as root: apt-get install nodejs npm"; exit 77; }
-        install_packages javascript
-    fi
+    check_command node
     mkdir -p build/eslint
     if ! cmp -s "$lint/eslint/package-lock.json" build/eslint/installed.json; then
         cp "$lint"/eslint/package*.json build/eslint/
