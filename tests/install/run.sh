@@ -79,6 +79,10 @@ for built in "$target/worker" "$target/build/worker"; do
 done
 expect "the library needs what the agent needs, and the C++ runtime" bash -c \
     "! readelf -d '$shared' | grep NEEDED | grep -vE 'lib(nettle|stdc\+\+|gcc_s|c|m)\.so|ld-linux'"
+expect "the distribution's C++ runtime is new enough for it" bash -c \
+    "! LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd -r '$shared' 2>&1 | grep -E 'not found|undefined'"
+expect "it asks its caller's C++ runtime for exceptions" bash -c \
+    "nm -DC --undefined-only '$shared' | grep std::uncaught_exceptions"
 expect "it exports what its header declares, and no more" bash -c \
     "! nm -DC --defined-only '$shared' | cut -d ' ' -f 3- | sed '/^MUSTER_0/d; /^muster::client::[A-Za-z]*::[^P]/d' | grep ."
 expect "muster.py is found" env PYTHONPATH="$root/lib/python3/dist-packages" PYTHONDONTWRITEBYTECODE=1 \
