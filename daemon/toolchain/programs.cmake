@@ -67,4 +67,11 @@ function(muster_static_program target)
     target_compile_options(${target}_static PRIVATE $<TARGET_PROPERTY:${target},COMPILE_OPTIONS>)
     # -static-pie must follow the -pie that CMake adds.
     target_link_libraries(${target}_static PRIVATE ${libraries} -static-pie)
+    # A C++ runtime that was built for an old glibc refers to these weakly, which would leave them out.
+    set(threads __pthread_key_create pthread_cond_broadcast pthread_cond_destroy pthread_cond_signal
+        pthread_cond_wait pthread_create pthread_detach pthread_getspecific pthread_join pthread_key_create
+        pthread_key_delete pthread_mutex_lock pthread_mutex_unlock pthread_once pthread_rwlock_rdlock
+        pthread_rwlock_unlock pthread_rwlock_wrlock pthread_setspecific sched_yield)
+    list(TRANSFORM threads PREPEND LINKER:--undefined=)
+    target_link_options(${target}_static PRIVATE ${threads})
 endfunction()

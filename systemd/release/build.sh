@@ -7,11 +7,12 @@
 #   muster_client-VERSION-*.whl           the Python client
 #
 # It runs on Debian 12 or 13. Missing build dependencies are installed first, as root or through sudo.
+# A build for another architecture also needs micromamba.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 umask 022
 
-declare -A machines=([amd64]=x86_64 [arm64]=aarch64)
+declare -A machines=([amd64]=x86_64 [arm64]=aarch64) conda_platforms=([amd64]=linux-64 [arm64]=linux-aarch64)
 [ "$#" != 0 ] || set -- amd64 arm64
 for arch; do
     if [ "$arch" != amd64 ] && [ "$arch" != arm64 ]; then
@@ -51,14 +52,29 @@ unpack_packages() {
     done
 }
 
+# install_cross_runtime ARCH FOLDER: installs GCC's runtime from conda-forge, beside Debian's C library.
+# Debian's cross compilers are too old, so clang compiles against these.
+install_cross_runtime() {
+    local system=$2/${machines[$1]}-conda-linux-gnu
+    [ ! -e "$system/lib" ] || return 0
+    rm -rf "$2"
+    micromamba create --yes --quiet --no-deps --override-channels --channel conda-forge --prefix "$2" \
+        {libgcc,libstdcxx}"-devel_${conda_platforms[$1]}=${oldest_versions[g++]}"
+    mkdir "$system"
+    ln -s "/usr/${machines[$1]}-linux-gnu"/{include,lib} "$system/"
+}
+
 # build_programs ARCH PACKAGES FOLDER: puts the stripped static programs in FOLDER.
 build_programs() {
     local triplet=${machines[$1]}-linux-gnu build=build/release program
     if [ "$1" != "$(dpkg --print-architecture)" ]; then
         install_packages "cross-$1"
         build=build/cross-$1
+        install_cross_runtime "$1" "$PWD/build/gcc-$1"
         cmake --preset release -B "$build" -DMUSTER_TESTS=OFF -DCMAKE_SYSTEM_NAME=Linux \
-            "-DCMAKE_SYSTEM_PROCESSOR=${machines[$1]}" "-DCMAKE_CXX_COMPILER=$triplet-g++" \
+            "-DCMAKE_SYSTEM_PROCESSOR=${machines[$1]}" -DCMAKE_CXX_COMPILER=clang++-22 \
+            "-DCMAKE_CXX_COMPILER_TARGET=$triplet" \
+            "-DCMAKE_CXX_FLAGS=--gcc-install-dir=$(echo "$PWD/build/gcc-$1"/lib/gcc/*/*)" \
             "-DCMAKE_PREFIX_PATH=$2/usr" -DCMAKE_SKIP_RPATH=ON
     fi
     # Always link, because the build does not notice an updated system library.

@@ -8,7 +8,7 @@ source "$(dirname "$0")/../../daemon/toolchain/packages.sh"
 
 compiled_in() {
     packages_in build | grep -e '-dev$' | grep -v boost
-    printf '%s\n' libc6-dev libfmt-dev "libstdc++-$(g++ -dumpversion)-dev"
+    printf '%s\n' libc6-dev libfmt-dev
     [[ $(dpkg-query -W -f '${Depends}' libre2-dev) != *libabsl-dev* ]] || echo libabsl-dev
 }
 
@@ -18,9 +18,9 @@ section() {
 }
 
 cat <<'END'
-muster includes the following software from Debian, unmodified. Its source code is available with
-`apt-get source PACKAGE` and from https://snapshot.debian.org/. To link muster with another version
-of a library, build it from its source code as docs/install.md describes.
+muster includes the following software, unmodified. All of it but libstdc++ is from Debian, and its
+source code is available with `apt-get source PACKAGE` and from https://snapshot.debian.org/. To link
+muster with another version of a library, build it from its source code as docs/install.md describes.
 END
 files=()
 for package in $(compiled_in | sort); do
@@ -30,6 +30,9 @@ for package in $(compiled_in | sort); do
     files+=("/usr/share/doc/$package/copyright")
     section "$package $(dpkg-query -W -f '${Version}\n' "$package" | sort -u)" "${files[-1]}"
 done
+# The C++ runtime is the compiler's. Debian's package of an older version has the same licence.
+files+=(/usr/share/doc/libstdc++6/copyright)
+section "libstdc++ of GCC, from https://gcc.gnu.org/" "${files[-1]}"
 # Boost's file has 2 MB of authors. The parts in use are all under its own licence.
 boost=$(dpkg-query -S /usr/include/boost/beast.hpp | cut -d: -f1)
 section "$boost" <(awk -v RS= '/^License: BSL-1.0\n/' "/usr/share/doc/$boost/copyright")
