@@ -39,7 +39,7 @@ function(muster_share_headers name)
     target_link_libraries(${name} PRIVATE muster_options)
     target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
     target_precompile_headers(${name} PRIVATE
-        <algorithm> <array> <charconv> <chrono> <deque> <functional> <map> <memory> <optional> <set> <span>
+        <algorithm> <array> <charconv> <chrono> <deque> <expected> <functional> <map> <memory> <optional> <set> <span>
         <string> <variant> <vector>)
     foreach(library ${ARG_UNPARSED_ARGUMENTS})
         target_precompile_headers(${library} REUSE_FROM ${name})

@@ -1,15 +1,13 @@
-// Holds either a value or an error. The interface follows std::expected, which is not available in
-// C++20 with g++ 12.
+// A std::expected that a function can make by returning either a value or an Error.
 //
 // Use it for invalid external input, such as bytes from a peer or text from a user. Internal bugs
 // are assertions instead, and code that performs I/O reports system failures as std::error_code.
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <expected>
 #include <string>
 #include <utility>
-#include <variant>
 
 namespace muster {
 
@@ -45,43 +43,20 @@ struct Error {
 };
 
 template <class T>
-class [[nodiscard]] Result {
+class [[nodiscard]] Result : public std::expected<T, Error> {
+    using Base = std::expected<T, Error>;
+
 public:
-    Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}      // NOLINT: implicit
-    Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}  // NOLINT: implicit
-
-    bool has_value() const { return state_.index() == 0; }
-    explicit operator bool() const { return has_value(); }
-
-    // REQUIRES: has_value()
-    T& operator*() & { return std::get<0>(state_); }
-    const T& operator*() const& { return std::get<0>(state_); }
-    T&& operator*() && { return std::get<0>(std::move(state_)); }
-    T* operator->() { return &std::get<0>(state_); }
-    const T* operator->() const { return &std::get<0>(state_); }
-
-    // REQUIRES: !has_value()
-    const Error& error() const { return std::get<1>(state_); }
-
-private:
-    std::variant<T, Error> state_;
+    Result(T value) : Base(std::in_place, std::move(value)) {}      // NOLINT: implicit
+    Result(Error error) : Base(std::unexpect, std::move(error)) {}  // NOLINT: implicit
 };
 
 // The result of an operation that has no value. `return {};` reports success.
 template <>
-class [[nodiscard]] Result<void> {
+class [[nodiscard]] Result<void> : public std::expected<void, Error> {
 public:
     Result() = default;
-    Result(Error error) : error_(std::move(error)) {}  // NOLINT: implicit
-
-    bool has_value() const { return !error_; }
-    explicit operator bool() const { return has_value(); }
-
-    // REQUIRES: !has_value()
-    const Error& error() const { return error_.value(); }
-
-private:
-    std::optional<Error> error_;
+    Result(Error error) : expected(std::unexpect, std::move(error)) {}  // NOLINT: implicit
 };
 
 }  // namespace muster
