@@ -38,6 +38,6 @@ struct NameIndexTraits {
 };
 
 template <class Entry, class NameOf>
-using NameIndex = typename NameIndexTraits<Entry, NameOf>::Set;
+using NameIndex = NameIndexTraits<Entry, NameOf>::Set;
 
 }  // namespace muster::swim

@@ -194,7 +194,7 @@ constexpr auto field(BytesView name, Codec /*codec*/ = {}) {
 template <const auto& Table>
 class AsRecord {
 public:
-    using Type = typename std::remove_cvref_t<decltype(Table[0])>::Owner;
+    using Type = std::remove_cvref_t<decltype(Table[0])>::Owner;
 
     static bool read(MsgpackReader& in, Type& record, FieldError& error) {
         std::size_t count = 0;

@@ -72,7 +72,7 @@ StreamLabel read_stream_label(BytesView prefix, BytesView label) {
         return need_more;
     // Reject at the first byte that differs, without waiting for the rest of the label.
     const BytesView found = prefix.substr(label_header_size, label.size());
-    if (octet(prefix[1]) != label.size() || found != label.substr(0, found.size()))
+    if (octet(prefix[1]) != label.size() || !label.starts_with(found))
         return rejected;
     if (found.size() < label.size())
         return need_more;

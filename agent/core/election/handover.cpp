@@ -57,6 +57,7 @@ bool Handover::vanished(BytesView name, TimePoint now) const {
 
 std::vector<HolderId> Handover::holders() const {
     std::vector<HolderId> all;
+    all.reserve(holders_.size());
     for (const auto& [id, holder] : holders_)
         all.push_back(id);
     return all;

@@ -27,6 +27,7 @@ Offer Spec::offer(bool up) const {
 
 Bytes hide_secrets(const CheckSpec& spec, BytesView text) {
     std::vector<BytesView> secrets;
+    secrets.reserve(spec.environment.size());
     for (const auto& [name, value] : spec.environment)
         secrets.emplace_back(value);
     for (const auto& [name, value] : spec.headers) {

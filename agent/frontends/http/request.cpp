@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <new>
+#include <tuple>
 #include <utility>
 
 namespace muster::http {
@@ -166,7 +167,7 @@ void send(evhttp_request* request, const Response& response) {
             body.get(), response.body->data(), response.body->size(),
             [](const void*, std::size_t, void* owner) { delete static_cast<PendingBody*>(owner); },
             pending.get()) == 0) {
-        (void)pending.release();
+        std::ignore = pending.release();
     }
     send(request, response.status, body.get());
 }

@@ -116,7 +116,7 @@ public:
     void add(std::string_view path, Handler handler) { handlers_[path] = std::move(handler); }
     // The route responds with the error of `parse(parameters)`, or passes its result to `serve`.
     template <class Parse, class Serve>
-    void add(std::string_view path, Parse parse, Serve serve) {
+    void add(std::string_view path, const Parse& parse, const Serve& serve) {
         add(path, [=, this](const QueryParams& parameters, const Done& done) {
             const auto request = parse(parameters);
             request ? serve(*this, *request, done)
@@ -124,7 +124,8 @@ public:
         });
     }
     template <class Request, class Serve>
-    void add(std::string_view path, std::initializer_list<Param<Request>> params, Serve serve) {
+    void add(std::string_view path, std::initializer_list<Param<Request>> params,
+             const Serve& serve) {
         add(
             path,
             [this, all = Params<Request>(params)](const QueryParams& given) {
@@ -143,7 +144,7 @@ public:
     // Passes the command's reply to `use`. The reply includes all that the agent has announced.
     // What changes without an announcement, such as a counter, may be up to `ttl` old.
     template <class Use, class Request, class Reply>
-    void get(Use use, ApiClient& client, const api::Command<Request, Reply>& command,
+    void get(const Use& use, ApiClient& client, const api::Command<Request, Reply>& command,
              const Request& request = {}, Duration ttl = Cache::default_ttl) {
         cache(client, command, request, ttl).get(now(), use, connections_.revision());
     }
@@ -168,7 +169,8 @@ public:
     }
     // Passes the cached reply of `command` without arguments to `use`, or responds with an error.
     template <class Request, class Reply, class Use>
-    void with_current(const api::Command<Request, Reply>& command, const Done& done, Use use) {
+    void with_current(const api::Command<Request, Reply>& command, const Done& done,
+                      const Use& use) {
         const auto on_reply = [done, use](const Cached& cached) {
             cached ? use(**cached) : done(error_response(unavailable, cached.error().text));
         };

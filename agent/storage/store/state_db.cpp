@@ -136,8 +136,8 @@ Result<Bytes> StateDb::copy() {
 // synchronous=FULL would not do: a commit that changes no page does not sync the earlier ones.
 Result<void> StateDb::sync() {
     sqlite3_file* wal = nullptr;
-    int code =
-        sqlite3_file_control(connection_->db.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER, &wal);
+    int code = sqlite3_file_control(connection_->db.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER,
+                                    static_cast<void*>(&wal));
     if (code == SQLITE_OK && wal != nullptr && wal->pMethods != nullptr)
         code = wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL);
     if (code == SQLITE_OK)

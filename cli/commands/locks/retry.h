@@ -21,7 +21,8 @@ inline constexpr Duration default_retry_time = std::chrono::seconds(30);
 template <class Request>
 Result<api::LockReply> request_until_handled(const Context& context,
                                              const api::Command<Request, api::LockReply>& command,
-                                             Request request, Duration wait) {
+                                             const Request& first, Duration wait) {
+    Request request = first;
     const Clock::time_point start = Clock::now();
     api::ReconnectingClient link(context.target());
     RetryLog log(context);

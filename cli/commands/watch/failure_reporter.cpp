@@ -71,7 +71,7 @@ void FailureReporter::set_state(WatchState state) {
     try {
         if (!thread_.joinable())
             thread_ = std::thread(&FailureReporter::send_reports, this);
-    } catch (const std::system_error&) {
+    } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch)
         // Deliveries continue without reports, and the next change tries again.
     }
 }

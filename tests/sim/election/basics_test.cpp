@@ -10,6 +10,7 @@ struct Cluster {
     explicit Cluster(std::size_t voters, WorldOptions options = {})
         : world(options), invariants(world) {
         std::vector<HostId> members;
+        members.reserve(voters);
         for (std::size_t i = 0; i < voters; ++i)
             members.push_back(world.add_host());
         world.bootstrap(members, static_cast<std::uint8_t>(voters));

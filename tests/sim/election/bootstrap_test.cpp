@@ -31,6 +31,7 @@ void bootstrap_under_faults(std::uint64_t seed) {
     const auto split = [&] {
         world.network().blocked.clear();
         std::vector<bool> sides;
+        sides.reserve(hosts);
         for (std::size_t i = 0; i < hosts; ++i)
             sides.push_back(random.chance(0.5));
         for (HostId from = 0; from < hosts; ++from) {
@@ -80,6 +81,7 @@ TEST_CASE("Election: a majority in contact with its leader keeps it (I6)") {
         Invariants invariants(world);
         Random random(seed);
         std::vector<HostId> members;
+        members.reserve(5);
         for (std::size_t i = 0; i < 5; ++i)
             members.push_back(world.add_host());
         world.bootstrap(members, 5);

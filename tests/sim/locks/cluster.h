@@ -114,7 +114,7 @@ struct LockCluster {
     }
     // Withholds the lock messages of type M that match, until the next call or pass_all().
     template <class M>
-    void withhold(std::function<bool(const M&)> matches = [](const M&) { return true; }) {
+    void withhold(const std::function<bool(const M&)>& matches = [](const M&) { return true; }) {
         agents.filter([this, matches](const SentDatagram& sent) {
             const std::optional<locks::Message> message = lock_message_in(sent.packet);
             const M* body = message ? std::get_if<M>(&message->body) : nullptr;

@@ -8,6 +8,7 @@ TEST_CASE("Locks: holders on voters and non-voters survive one failover after an
     LockCluster c(GENERATE(from_range(seeds(2))));
     c.set_mirrors(GENERATE(false, true));
     std::vector<const LockClient*> holders;
+    holders.reserve(LockCluster::members);
     for (HostId host = 0; host < LockCluster::members; ++host)
         holders.push_back(&c.hold(host, {.name = "x", .limit = LockCluster::members}));
     const LockClient& extra = c.queue(3, {.name = "x", .limit = LockCluster::members});

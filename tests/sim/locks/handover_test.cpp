@@ -10,6 +10,7 @@ using locks::TablePage;
 // Fills a semaphore with clients on n3, so that the table has several pages, and cuts them off.
 std::vector<const LockClient*> fill_and_isolate(LockCluster& c, std::uint32_t limit) {
     std::vector<const LockClient*> holders;
+    holders.reserve(limit);
     for (std::uint32_t i = 0; i < limit; ++i)
         holders.push_back(&c.hold(3, {.name = "x", .limit = limit}));
     c.isolate(3);

@@ -52,6 +52,7 @@ struct QueryRecorder {
     std::vector<std::uint64_t> froms() {
         const std::lock_guard lock(mutex);
         std::vector<std::uint64_t> all;
+        all.reserve(queries.size());
         for (const history::Query& query : queries)
             all.push_back(query.from);
         return all;

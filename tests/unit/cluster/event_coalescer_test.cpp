@@ -22,6 +22,7 @@ struct CoalescerFixture {
     // Returns "name@ltime payload" for each event delivered since the last call.
     std::vector<std::string> take() {
         std::vector<std::string> said;
+        said.reserve(delivered.size());
         for (const IncomingEvent& event : delivered)
             said.push_back(event.name + "@" + std::to_string(event.ltime) + " " + event.payload);
         delivered.clear();

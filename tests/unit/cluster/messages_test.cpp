@@ -285,6 +285,7 @@ TEST_CASE("Serf messages: random push/pull states round-trip") {
     INFO("seed " << seed);
     Random random(seed);
     std::vector<Bytes> names;
+    names.reserve(40);
     for (std::uint64_t i = 0; i < 40; ++i)
         names.push_back(Bytes(random.below(70), 'x') + std::to_string(100 + i));
     std::sort(names.begin(), names.end());

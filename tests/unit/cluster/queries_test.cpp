@@ -612,7 +612,6 @@ TEST_CASE("Name conflict: the peers' votes decide whether the name is kept") {
     agent.see(conflict_event("self", 9));
     CHECK(agent.out.conflicts.size() == 1);
     swim::Scratch scratch;
-    const Bytes message = agent.out.broadcasts.at(0).message;
     const Query query = conflict_query_of(agent, scratch);
     const Bytes answer2 = response(query, "n2", record_at(first));
     const Bytes answer3 = response(query, "n3", record_at(second));

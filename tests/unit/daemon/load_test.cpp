@@ -39,6 +39,7 @@ struct World {
         };
         environment.variables = [this] {
             std::vector<std::string> names;
+            names.reserve(variables.size());
             for (const auto& [name, value] : variables)
                 names.push_back(name);
             return names;

@@ -83,6 +83,7 @@ TEST_CASE("Server: concurrent clients each receive their own response") {
     }};
     std::array<std::string, 4> status_lines;
     std::vector<std::thread> clients;
+    clients.reserve(wanted.size());
     for (std::size_t i = 0; i < wanted.size(); ++i) {
         clients.emplace_back(
             [&, i] { status_lines[i] = running.status_line(wanted[i][0], wanted[i][1]); });

@@ -142,7 +142,6 @@ TEST_CASE("Log: drops and counts the oldest lines instead of blocking on a reade
     log.info("the end");
     std::uint64_t written = 0;
     std::uint64_t reported = 0;
-    std::string before;
     for (const std::string& line : pipe.lines_until("the end")) {
         const std::size_t warning = line.find(" warn ");
         if (warning != std::string::npos && line.ends_with("was too slow"))

@@ -29,7 +29,7 @@ void for_each(const std::string& group, Check check) {
     std::size_t count = 0;
     for (const json& vector : vectors()) {
         const auto name = vector.at("name").get<std::string>();
-        if (name.rfind(group + "/", 0) == 0) {
+        if (name.starts_with(group + "/")) {
             INFO(name);
             check(vector);
             ++count;
@@ -40,7 +40,7 @@ void for_each(const std::string& group, Check check) {
 
 Bytes bytes_of(const json& said) {
     auto text = said.get<std::string>();
-    if (text.rfind("hex:", 0) != 0)
+    if (!text.starts_with("hex:"))
         return text;
     Bytes bytes;
     for (std::size_t i = 4; i < text.size(); i += 2)

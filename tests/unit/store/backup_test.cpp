@@ -64,6 +64,7 @@ struct BackupFixture {
 
 TEST_CASE_METHOD(BackupFixture, "Backup: it has the listed files, and names the unknown ones") {
     std::vector<std::string> names;
+    names.reserve(archive.files.size());
     for (const auto& [name, content] : archive.files)
         names.push_back(name);
     CHECK(names == std::vector<std::string>{"election.annex", "election.state", "journal.db",

@@ -36,6 +36,7 @@ TEST_CASE("PushPull: merges a large state in batches and acks pings between them
     Script s(quiet());
     const Endpoint where = *Endpoint::from_bytes(BytesView("\x0a\x01\x00\x01", 4), 7946);
     std::vector<Bytes> names;
+    names.reserve(2'500);
     for (unsigned i = 0; i < 2'500; ++i)
         names.push_back("crowd" + std::to_string(i));
     const auto met = [&] { return s.swim().table().size() - 1; };

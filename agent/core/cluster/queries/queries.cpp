@@ -319,7 +319,7 @@ void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
         std::ignore =
             send(now, querier, response_to(querier, response_is_ack, std::nullopt), members, out);
     }
-    if (query.name.substr(0, internal_prefix.size()) == internal_prefix)
+    if (query.name.starts_with(internal_prefix))
         return receive_internal(now, query, querier, members, out);
     const TimePoint deadline = deadline_of(now, query);
     const QueryHandle handle =

@@ -20,7 +20,7 @@ inline bool has_type(BytesView message, MessageType type) {
 }
 
 // Decodes a record that has no type byte.
-template <const auto& Table, class T = typename AsRecord<Table>::Type>
+template <const auto& Table, class T = AsRecord<Table>::Type>
 Result<T> decode_record(const char* name, swim::MsgpackReader& in) {
     T record;
     swim::FieldError error;
@@ -37,7 +37,7 @@ auto decode_record(const char* name, BytesView bytes) {
     return decode_record<Table>(name, in);
 }
 
-template <const auto& Table, class T = typename AsRecord<Table>::Type>
+template <const auto& Table, class T = AsRecord<Table>::Type>
 Result<T> decode_typed(const char* name, MessageType type, BytesView message,
                        swim::Scratch& scratch) {
     if (!has_type(message, type))

@@ -61,7 +61,7 @@ public:
 
     // Returns a Route::error_body that encodes `reply`.
     template <class Reply>
-    static std::function<std::string(format::Encoding)> error_body_of(Reply reply) {
+    static std::function<std::string(format::Encoding)> error_body_of(const Reply& reply) {
         return [reply](format::Encoding encoding) { return encode(reply, encoding); };
     }
 

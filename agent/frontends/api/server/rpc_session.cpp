@@ -306,11 +306,11 @@ void RpcSession::take_object(BytesView object) {
     if (std::exchange(awaits_body_, false))
         return take_request(*value);
     Result<RequestHeader> header = decode_header(*value, /*seq_required=*/!json);
-    take_header(std::move(header), *std::move(value));
+    take_header(std::move(header), *value);
 }
 
 // In JSON, the record that has the header is also the body.
-void RpcSession::take_header(Result<RequestHeader> header, Value record) {
+void RpcSession::take_header(Result<RequestHeader> header, const Value& record) {
     const bool json = encoding_ == format::Encoding::Json;
     if (!header && !json)
         return reject_input("undecodable", header.error().text);
@@ -334,8 +334,10 @@ void RpcSession::take_header(Result<RequestHeader> header, Value record) {
         return;
     }
     awaits_body_ = !json && route_->command->has_request_body;
-    if (!awaits_body_)
-        take_request(json ? std::move(record) : Value());
+    if (json)
+        take_request(record);
+    else if (!awaits_body_)
+        take_request(Value());
 }
 
 void RpcSession::take_request(const Value& body) {

@@ -101,7 +101,7 @@ private:
     std::vector<std::shared_ptr<SessionState>>& states() override { return states_; }
     bool choose_framing(char first);
     void take_object(BytesView object);
-    void take_header(Result<RequestHeader> header, Value record);
+    void take_header(Result<RequestHeader> header, const Value& record);
     void take_request(const Value& body);
     void dispatch(const Value& body);
     // Ends the session because its input cannot be parsed any further.

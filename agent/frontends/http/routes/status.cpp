@@ -102,7 +102,7 @@ void serve_metrics(const std::shared_ptr<ServiceCounter>& counter, Routes& route
 
 // Returns a handler that responds with the problem that `judge` finds in the agent's stats, if any.
 template <class Judge>
-Routes::Handler health_check(Routes& routes, Judge judge) {
+Routes::Handler health_check(Routes& routes, const Judge& judge) {
     return [&routes, judge](const QueryParams&, const Done& done) {
         const auto respond = [=](const Routes::Cached& stats) {
             done(health_response(stats ? judge((*stats)->as<api::StatsReply>())
