@@ -34,8 +34,11 @@ using Done = std::function<void(const Response&)>;
 
 // A reply of any command.
 struct CachedReply {
+    // Without the tag, anything would convert to this type, and std::expected could not hold it.
+    CachedReply(std::in_place_t /*tag*/, std::any value) : reply(std::move(value)) {}
+
     std::any reply;
-    mutable std::shared_ptr<const std::string> json = {};  // rendered on first use
+    mutable std::shared_ptr<const std::string> json;  // rendered on first use
 
     template <class Reply>
     const Reply& as() const {
@@ -219,7 +222,7 @@ private:
             std::erase_if(caches, [](const auto& each) { return each.second.waiting() == 0; });
         const auto fetch = [&client, &command, request](const auto& done) {
             client.call(command, request, [done](Result<Reply> reply) {
-                done(reply ? Result(CachedReply{*std::move(reply)}) : reply.error());
+                done(reply ? Result(CachedReply{std::in_place, std::move(*reply)}) : reply.error());
             });
         };
         return caches.try_emplace(key, fetch, ttl).first->second;

@@ -13,7 +13,7 @@ Response members_response(const CachedReply& all, const MembersQuery& query) {
 void serve_members(Routes& routes, const MembersQuery& query, const Done& done) {
     if (query.at) {
         const auto respond = [query, done](Result<api::MembersReply> all) {
-            done(all ? members_response({std::move(*all)}, query)
+            done(all ? members_response({std::in_place, std::move(*all)}, query)
                      : failure_response(commands::members_at, all.error()));
         };
         return routes.connections().past.call(commands::members_at, *query.at, respond);
