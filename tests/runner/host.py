@@ -1,12 +1,15 @@
 """What the runner needs from the machine: a clean environment, privileges and packages."""
 import os
 import re
+import shutil
 import subprocess
 from collections.abc import Iterable, Mapping
 
 from .step import ROOT, Step
 
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+# Debian's versions of these are too old, so the user's come first.
+TOOLCHAIN = ("g++", "cmake", "node")
 NOT_OFFERED = 3  # an exit code of install_packages
 # Variables that every step inherits. All others are dropped, so that a user's MUSTERD, CXXFLAGS or
 # PYTHONPATH cannot change what is tested.
@@ -16,6 +19,14 @@ INHERITED_ONLINE = re.compile(
     r"(https?|no)_proxy|npm_config_\w+|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR)|MUSTER_MIRROR", re.IGNORECASE)
 
 
+def search_path(user_path: str) -> str:
+    """Returns the PATH of the steps. It prefers the system's programs, because Debian's Python has our modules."""
+    folders = [os.path.dirname(program) for name in TOOLCHAIN if (program := shutil.which(name, path=user_path))]
+    system = SYSTEM_PATH.split(":")
+    own = [folder for folder in folders if folder not in system]
+    return ":".join(dict.fromkeys(filter(None, [*own, *system, *user_path.split(":")])))
+
+
 def environment(step: Step, user: Mapping[str, str]) -> dict[str, str]:
     """Returns the environment in which `step` runs, given the user's."""
     kept = {name: value for name, value in user.items()
@@ -23,8 +34,7 @@ def environment(step: Step, user: Mapping[str, str]) -> dict[str, str]:
     if step.programs:
         build = ROOT / "build" / step.programs
         kept |= {"MUSTERD": str(build / "daemon/musterd"), "MUSTER": str(build / "cli/muster")}
-    path = ":".join(filter(None, [SYSTEM_PATH, user.get("PATH")]))
-    return kept | {"PATH": path, "LANG": "C.UTF-8", "PYTHONUNBUFFERED": "1"}
+    return kept | {"PATH": search_path(user.get("PATH", "")), "LANG": "C.UTF-8", "PYTHONUNBUFFERED": "1"}
 
 
 def can_make_namespaces() -> bool:

@@ -13,7 +13,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from unittest import mock
 
-from . import cli, scheduler, selection, suites
+from . import cli, host, scheduler, selection, suites
 from .job import JobOptions
 from .report import Reporter
 from .step import ROOT, Load, Status, Step
@@ -151,6 +151,12 @@ class Environment(RunnerTest):
 
     def test_only_steps_that_download_get_the_proxy(self):
         self.assertEqual(self.variables(online=True), {"http_proxy"})
+
+    def test_only_a_folder_with_the_users_toolchain_precedes_the_systems(self):
+        with tempfile.TemporaryDirectory() as folder:
+            self.assertEqual(host.search_path(f"{folder}:/usr/bin"), f"{host.SYSTEM_PATH}:{folder}")
+            Path(folder, "cmake").touch(mode=0o755)
+            self.assertEqual(host.search_path(f"{folder}:/usr/bin"), f"{folder}:{host.SYSTEM_PATH}")
 
 
 class Selection(unittest.TestCase):
