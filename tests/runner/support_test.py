@@ -97,7 +97,7 @@ class Packages(ScriptTest):
         status, output = self.check_toolchain("", "g++ (Debian 14.2.0-19) 14.2.0")
         self.assertEqual(status, 1)
         self.assertRegex(output, r"^muster needs cmake 4.4 or later, but this system has none.\n"
-                                 r"muster needs g\+\+ 16 or later, but this system has 14.2.0.\nSee .*packaging.md")
+                                 r"muster needs g\+\+ 16 or later, but this system has 14.2.0.\nSee .* in docs/")
         self.assertEqual(self.check_toolchain("cmake version 3.31.6", "g++ (GCC) 16.1.1")[0], 1)
 
     def test_a_current_toolchain_is_accepted(self) -> None:
