@@ -33,8 +33,13 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "systemd | systemd-standalone-sysusers")
 set(CPACK_DEBIAN_PACKAGE_PREDEPENDS "init-system-helpers (>= 1.54~)")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "bash-completion, curl, python3")
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
-    ${CMAKE_CURRENT_LIST_DIR}/postinst ${CMAKE_CURRENT_LIST_DIR}/prerm
-    ${CMAKE_CURRENT_LIST_DIR}/postrm ${CMAKE_CURRENT_LIST_DIR}/shlibs ${CMAKE_CURRENT_LIST_DIR}/triggers)
+# The copies have Debian's modes, whatever the checkout's umask. CPack's option for that makes `triggers` executable.
+foreach(name postinst prerm postrm shlibs triggers)
+    set(mode OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+    if(name MATCHES "^(pre|post)")
+        list(APPEND mode OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
+    endif()
+    configure_file(${CMAKE_CURRENT_LIST_DIR}/${name} control/${name} COPYONLY FILE_PERMISSIONS ${mode})
+    list(APPEND CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${PROJECT_BINARY_DIR}/control/${name})
+endforeach()
 include(CPack)
