@@ -22,18 +22,11 @@ endif()
 # The installed shared library exports only that header's names. The linker drops the unused parts of
 # our archives and their dependencies, which matters because the static RE2 cannot go into a shared
 # library. Only nettle remains needed, because the linker decides that before it drops code.
-add_library(muster_client_shared SHARED $<TARGET_OBJECTS:muster_client>)
+add_library(muster_client_shared SHARED $<TARGET_OBJECTS:muster_client> call_terminate.cpp)
 target_link_libraries(muster_client_shared PRIVATE
     muster_api_client muster_lock_holder muster_ring muster_os muster_options)
 target_link_options(muster_client_shared PRIVATE
     -Wl,--exclude-libs,ALL -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports -Wl,--no-undefined)
-# The library must share its caller's C++ runtime, to see the caller's exceptions. The compiler's runtime
-# may be newer than the distribution's, so the few functions that the latter lacks are linked in.
-find_library(MUSTER_SYSTEM_RUNTIME libstdc++.so.6 NO_CMAKE_PATH NO_SYSTEM_ENVIRONMENT_PATH)
-if(MUSTER_SYSTEM_RUNTIME AND MUSTER_HAS_STATIC_RUNTIME AND EXISTS /etc/debian_version)
-    target_link_libraries(muster_client_shared PRIVATE ${MUSTER_SYSTEM_RUNTIME})
-    target_link_options(muster_client_shared PRIVATE -static-libstdc++)
-endif()
 set_target_properties(muster_client_shared PROPERTIES
     OUTPUT_NAME muster-client
     EXPORT_NAME client

@@ -79,8 +79,9 @@ for built in "$target/worker" "$target/build/worker"; do
 done
 expect "the library needs what the agent needs, and the C++ runtime" bash -c \
     "! readelf -d '$shared' | grep NEEDED | grep -vE 'lib(nettle|stdc\+\+|gcc_s|c|m)\.so|ld-linux'"
-expect "the distribution's C++ runtime is new enough for it" bash -c \
-    "! LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd -r '$shared' 2>&1 | grep -E 'not found|undefined'"
+# That runtime has the versions up to GLIBCXX_3.4.30 and CXXABI_1.3.13.
+expect "Debian 12's C++ runtime is new enough for it" bash -c \
+    "! objdump -T '$shared' | grep -E 'GLIBCXX_3\.4\.(3[1-9]|[4-9][0-9])|CXXABI_1\.3\.(1[4-9]|[2-9][0-9])'"
 expect "it asks its caller's C++ runtime for exceptions" bash -c \
     "nm -DC --undefined-only '$shared' | grep std::uncaught_exceptions"
 expect "it exports what its header declares, and no more" bash -c \
