@@ -39,6 +39,8 @@ for argument; do
     case "$previous $argument" in
         "-MF "*) depfile=$argument ;;
         "-o "*.pch) pch=$argument ;;
+        # If ccache does not recognise g++ by its name, each clone gets a different header, and shares no object.
+        "-o "*.gch) export CCACHE_COMPILERTYPE=gcc ;;
         "-Xclang "*.pch) is_current "$argument" || export CCACHE_DISABLE=1 ;;
         "-Xclang "*/cmake_pch.hxx) argument=${argument#"$PWD"/} ;;
     esac
