@@ -13,8 +13,10 @@ Response members_response(const CachedReply& all, const MembersQuery& query) {
 void serve_members(Routes& routes, const MembersQuery& query, const Done& done) {
     if (query.at) {
         const auto respond = [query, done](Result<api::MembersReply> all) {
-            done(all ? members_response({std::in_place, std::move(*all)}, query)
-                     : failure_response(commands::members_at, all.error()));
+            if (!all)
+                return done(failure_response(commands::members_at, all.error()));
+            const CachedReply reply(std::in_place, std::move(*all));
+            done(members_response(reply, query));
         };
         return routes.connections().past.call(commands::members_at, *query.at, respond);
     }
