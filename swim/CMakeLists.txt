@@ -13,6 +13,7 @@ add_library(muster_swim STATIC
     gossip.cpp
     indirect_probes.cpp
     join_forwarder.cpp
+    leave_acks.cpp
     member_table.cpp
     membership.cpp
     mtu_check.cpp

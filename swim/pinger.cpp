@@ -28,9 +28,20 @@ void Pinger::ping(TimePoint now, std::uint32_t sequence, BytesView name, const E
 void Pinger::ping_suspect(TimePoint now, std::uint32_t sequence, const Member& member, Output& out,
                           BytesView have) {
     encode_ping(sequence, member.name, have);
-    suspect_.clear();
-    encode(Suspect{member.incarnation, member.name, config_.name}, suspect_);
-    const BytesView parts[] = {ping_, suspect_};
+    update_.clear();
+    encode(Suspect{member.incarnation, member.name, config_.name}, update_);
+    const BytesView parts[] = {ping_, update_};
+    sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
+    slowdown_.note_ping(now, sequence, member.endpoint);
+}
+
+void Pinger::ping_with_leave(TimePoint now, std::uint32_t sequence, const Member& member,
+                             Output& out) {
+    update_.clear();
+    encode(Dead{membership_.self().incarnation, config_.name, config_.name}, update_);
+    ping_.clear();
+    encode(Ping{sequence, member.name, Source{}}, ping_);
+    const BytesView parts[] = {update_, ping_};
     sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
     slowdown_.note_ping(now, sequence, member.endpoint);
 }

@@ -33,6 +33,9 @@ public:
     // once.
     void ping_suspect(TimePoint now, std::uint32_t sequence, const Member& member, Output& out,
                       BytesView have = {});
+    // Sends this node's leave together with a ping. The ping does not name its sender, because a
+    // member starts a push/pull when it is pinged by a node that it does not list as live.
+    void ping_with_leave(TimePoint now, std::uint32_t sequence, const Member& member, Output& out);
     // Asks the member at `relay` to ping the member `name` at `target`.
     void ping_indirectly(std::uint32_t sequence, BytesView name, const Endpoint& target,
                          const Endpoint& relay, bool nack, Sender::Fill fill, Output& out);
@@ -54,7 +57,7 @@ private:
     Slowdown& slowdown_;
     SequenceNumbers& sequences_;
     LossRate loss_rate_;
-    Bytes ping_, suspect_;  // encoding buffers
+    Bytes ping_, update_;  // encoding buffers
 };
 
 }  // namespace muster::swim
