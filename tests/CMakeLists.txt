@@ -7,7 +7,8 @@ endif()
 # installed programs do not use it.
 find_program(MUSTER_MOLD mold)
 if(MUSTER_MOLD)
-    add_link_options(-fuse-ld=mold)
+    # Debian 13's mold cannot read the linker script with which g++ adds libatomic. No test needs that library.
+    add_link_options(-fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
 
 # Test code is not optimised, even in a release build: it takes far longer to compile than to run.
