@@ -113,7 +113,7 @@ home=/root
 bash tests/support/snapshot.sh "$root$home/muster"
 
 if [ -n "$like_docker" ]; then
-    install_packages build
+    install_packages build harness
     cc -static -O -Wall -Wextra -o "$root$like_docker" tests/install/like_docker.c
 fi
 

@@ -14,7 +14,7 @@ package_sets+=(
     [format]="clang-format-19"
     [tidy]="clang-tidy-22"
     [python]="flake8 mypy"
-    [harness]="curl procps util-linux"
+    [harness]="curl gcc procps util-linux"
     [faults]="iproute2 nftables"
     [e2e]="golang-go jq openssl strace tmux tzdata python3-jsonschema python3-yaml"
     [monitoring]="python3-yaml"
@@ -53,6 +53,7 @@ package_probes+=(
 # Only the packages of the quick suites.
 other_names+=(
     [curl]="curl curl"
+    [gcc]="gcc gcc"
     [git]="git git"
     [iproute2]="iproute iproute2"
     [libcatch2-dev]="catch-devel catch2"
