@@ -95,7 +95,7 @@ function(muster_test name)
     set(tests ${name})
     set(rest)
     foreach(source ${ARG_APART})
-        add_test(NAME ${name}_${source} COMMAND ${name} "-#" "[#${source}]")
+        add_test(NAME ${name}_${source} COMMAND ${name} "-#" "[#${source}]~[.]")  # no hidden cases
         list(APPEND tests ${name}_${source})
         string(APPEND rest "~[#${source}]")
     endforeach()
