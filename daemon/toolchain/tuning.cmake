@@ -75,7 +75,7 @@ if(MUSTER_PRODUCTION)
         muster_share_headers(muster_standard_headers ${protocol} OPTIONS ${protocol_flags})
         muster_share_headers(muster_glue_headers ${glue} OPTIONS ${glue_flags})
     elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
-        # By default, g++ lets inlining enlarge a batch by 40%. Most of an idle agent's RSS is code.
+        # Most of an idle agent's RSS is code, so inlining may enlarge a batch by 10% instead of g++'s 40%.
         target_compile_options(muster_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=10>)
         # Cold code is optimised for size, which makes it a third smaller than -O2. musterd's own source
         # is not, because the linker keeps the first copy of each template, including std::string's.
