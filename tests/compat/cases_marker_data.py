@@ -30,7 +30,8 @@ FIXTURE_SHA256 = {"77ef786f": "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3
                   "a70cf67e": "5b767c941dbb1e86788feea974e2564b82e1d3e7bc223fa761f2bba18344c55f",
                   "41f83263": "6a110bec2ef62ee4b80b5719a554b965b739409cb07fedad60a8f69720a41304",
                   "a82bd586": "e7f4d6a8ba60f1df9094fe1e7673fd2d96268f4c48f2297fdd38d83393caeb11",
-                  "b4921144": "e30043edf00fa20574987ba31f2f43e58bb029649ba5cc666c55645d1e534d77"}
+                  "b4921144": "e30043edf00fa20574987ba31f2f43e58bb029649ba5cc666c55645d1e534d77",
+                  "e8610937": "257a36d77f500de0c9ab6d9bc4c2f2f091c6ee32c98ca6947035b135472dc400"}
 FixtureCase = Callable[[Run, Path], None]
 
 
