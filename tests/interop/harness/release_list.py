@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 FILE = Path(__file__).resolve().parents[2] / "upgrade/releases.txt"
 # The programs of earlier releases are not supported, but their data is.
-OLDEST_SUPPORTED = "0.6.0"
+OLDEST_SUPPORTED = "0.7.0"
 
 
 class Release(NamedTuple):
