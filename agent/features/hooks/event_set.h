@@ -43,6 +43,7 @@ public:
     bool wants_resync() const;
     bool contains_query(BytesView name) const;
     bool has_queries() const;
+    bool has_all_queries() const { return queries_.all; }
     // Returns a kind in the set other than UserEvent, or nullopt if there is none.
     std::optional<history::Kind> sample_kind() const;
     // These return the first listed name, `fallback` if all names match, or nullopt if none does.

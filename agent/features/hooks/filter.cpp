@@ -158,6 +158,19 @@ std::string unmatched_filter_warning(const Spec& spec, const Filter& filter,
            "compare them with `muster members`)";
 }
 
+bool names_query(const Spec& spec, BytesView name) {
+    const auto names_it = [name](const EventSet& on) {
+        return !on.has_all_queries() && on.contains_query(name);
+    };
+    // A set that has all queries has forgotten the names beside them.
+    const std::vector<std::string> filters = EventSet::split(spec.on_text);
+    return names_it(spec.on) ||
+           std::any_of(filters.begin(), filters.end(), [&](const std::string& filter) {
+               const Result<EventSet> on = EventSet::parse(filter);
+               return on && names_it(*on);
+           });
+}
+
 history::HookRoute route_of(const Spec& spec, const Filter& filter) {
     return {spec.name, spec.queue,
             [filter](const Change& change) { return filter.matches(change); }, has_standbys(spec),

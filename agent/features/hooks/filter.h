@@ -46,6 +46,9 @@ private:
 std::string unmatched_filter_warning(const Spec& spec, const Filter& filter,
                                      const history::MemberSnapshot& members);
 
+// Returns true if `on` has the filter `query:NAME`, and not only one for all queries.
+bool names_query(const Spec& spec, BytesView name);
+
 history::HookRoute route_of(const Spec& spec, const Filter& filter);
 
 }  // namespace muster::hooks

@@ -605,6 +605,32 @@ TEST_CASE("Dispatcher: a hook's output answers a query if the hook succeeds in t
     CHECK_FALSE(world.dispatcher->is_busy());
 }
 
+TEST_CASE("Dispatcher: a catch-all hook's skip fails no query that another hook names") {
+    const auto [worker_on, skipped_on, is_answered] =
+        GENERATE(table<std::string, std::string, bool>({
+            {"query:deploy", "all", true},
+            {"query:deploy", "query", true},
+            {"*,query:deploy", "*", true},
+            {"query:deploy", "query:deploy", false},
+            {"query:deploy", "all,query:deploy", false},
+            {"all", "query:deploy", false},
+            {"query", "all", false},
+        }));
+    CAPTURE(worker_on, skipped_on);
+    const TempDir directory;
+    Spec skipped = shell_hook("skipped", skipped_on, "true");
+    skipped.only = Spec::Only::Leader;
+    HookWorld world(directory.path, {shell_hook("worker", worker_on, "echo done"), skipped});
+    cluster::IncomingQuery query;
+    query.name = "deploy";
+    query.deadline = world.clock.now() + 10s;
+    query.wants_all_hooks = true;
+    world.dispatcher->handle_query(query);
+    world.until([&] { return world.status().done == 1; });
+    CHECK(world.answers.size() == (is_answered ? 1 : 0));
+    CHECK(world.status(1).skipped == 1);
+}
+
 TEST_CASE("Dispatcher: a response is whole, or else too large for any packet") {
     constexpr std::size_t max_udp_size = 65535;
     const TempDir directory;

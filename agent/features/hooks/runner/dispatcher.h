@@ -106,7 +106,8 @@ private:
         std::size_t running_queries = 0;
         bool logged_unmatched = false;
     };
-    void run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open);
+    // A skip counts against the query only if the hook `is_required`.
+    void run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open, bool is_required);
     void on_query_hook_finished(const std::string& name, OpenQuery& open, RunResult result);
     void report_progress(TimePoint now);
     void decline_if_unanswered(const OpenQuery& open) const;
