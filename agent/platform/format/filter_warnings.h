@@ -15,8 +15,8 @@ std::string wildcard_warning(std::string_view regex, std::size_t start = 0);
 // The same for a member's name, where it also covers a list such as "web-1,web-2".
 std::string member_regex_warning(std::string_view regex);
 
-// For the first filter in a list whose event name has a wildcard, a comment or another filter in
-// it, as in "user:deploy-*". Names are compared literally.
+// For the first filter in a list whose event name has a wildcard, a comment, a separator, a leading
+// space or another filter in it, as in "user:deploy-*". Names are compared literally.
 std::string event_list_warning(std::string_view list);
 
 }  // namespace muster::format

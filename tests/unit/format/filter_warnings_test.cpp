@@ -37,5 +37,11 @@ TEST_CASE("event_list_warning: reports names that were not meant literally") {
     CHECK_THAT(format::event_list_warning("start,user:a # b"), Catch::Contains("comment"));
     CHECK_THAT(format::event_list_warning("user:a user:b"), Catch::Contains("commas"));
     CHECK_THAT(format::event_list_warning("user:a-*"), Catch::Contains("not a wildcard"));
+    CHECK_THAT(format::event_list_warning("user: deploy"), Catch::Contains("the space in"));
+    CHECK_THAT(format::event_list_warning("query:a|b"),
+               Catch::Contains("the | in") && Catch::Contains("'query:a, query:b'"));
+    CHECK_THAT(format::event_list_warning("user:a;user:b"), Catch::Contains("the ; in"));
+    CHECK_THAT(format::event_list_warning("user:a b\tkv-changed"), Catch::Contains("commas"));
     CHECK(format::event_list_warning("*, member-*, user:build#7, user:two words").empty());
+    CHECK(format::event_list_warning("user:, user:start, user:kv-x, user:job started").empty());
 }

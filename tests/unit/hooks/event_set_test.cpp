@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/platform/format/filter_warnings.h"
+
 using namespace muster;
 using namespace muster::hooks;
 using Catch::Matchers::Contains;
@@ -140,5 +142,19 @@ TEST_CASE("EventSet: only a set that can keep a member list, or has gap, wants a
                                  "query", "service-*", "leader-*", "member-failed,user:deploy"}) {
         CAPTURE(on);
         CHECK_FALSE(parsed(on).wants_resync());
+    }
+}
+
+TEST_CASE("EventSet: a name that seems to be a slip gets a warning, but stays selectable") {
+    std::vector<std::string> names{" deploy", "deploy|restart", "deploy;restart"};
+    for (const history::KindInfo& info : history::all_kinds())
+        names.push_back("deploy " + std::string(info.name));
+    for (const std::string& name : names) {
+        CAPTURE(name);
+        CHECK_FALSE(format::event_list_warning("user:" + name).empty());
+        const auto events = EventSet::parse("user:" + name);
+        REQUIRE(events);
+        CHECK(events->contains(Kind::UserEvent, name));
+        CHECK_FALSE(events->contains(Kind::UserEvent, "deploy"));
     }
 }
