@@ -1,7 +1,9 @@
 #include "swim/broadcast_queue.h"
 
 #include <algorithm>
+#include <cmath>
 #include <iterator>
+#include <map>
 
 #include "swim/base/assert.h"
 
@@ -128,6 +130,33 @@ std::uint64_t BroadcastQueue::backlog() const {
     for (const Item& item : by_rank_)
         oldest = std::min(oldest, item.number);
     return next_number_ - oldest;
+}
+
+// The least transmitted item goes first, so none finishes until all have only one copy left.
+std::size_t BroadcastQueue::packets_to_finish(std::size_t count, std::size_t budget,
+                                              std::size_t overhead, unsigned limit,
+                                              std::size_t max_messages) const {
+    double earlier_copies = 0;
+    double last_copies = 0;
+    double largest = 0;
+    std::map<std::uint32_t, double> received;  // the packets that each recipient has had
+    for (const Item& item : by_rank_) {
+        const std::size_t per_packet =
+            std::clamp<std::size_t>(budget / (item.message_size + overhead), 1, max_messages);
+        const double share = 1 / static_cast<double>(per_packet);
+        earlier_copies += share * (limit - std::min(limit, item.transmits + 1));
+        last_copies += share;
+        largest = std::max(largest, share);
+        for (const std::uint32_t id : item.recipients)
+            if (id != 0)
+                received[id] += share;
+    }
+    double packets = earlier_copies + std::min(last_copies, largest * static_cast<double>(count));
+    // Among a few recipients, each item waits for every one of them, and they take turns.
+    if (count >= by_rank_.size() && received.size() <= Item().recipients.size())
+        for (const auto& [id, had] : received)
+            packets = std::max(packets, (last_copies - had) * static_cast<double>(received.size()));
+    return static_cast<std::size_t>(std::ceil(packets));
 }
 
 void BroadcastQueue::end_extra_round() {

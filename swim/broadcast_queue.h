@@ -60,6 +60,10 @@ public:
     // Returns the number of items pushed since the oldest queued one, inclusive, or 0 if the queue
     // is empty. Takes linear time.
     std::uint64_t backlog() const;
+    // Estimates how many packets it takes until `count` items have finished, if no more are pushed.
+    // The other arguments are those of take(). Takes linear time.
+    std::size_t packets_to_finish(std::size_t count, std::size_t budget, std::size_t overhead,
+                                  unsigned limit, std::size_t max_messages) const;
     // Returns the total size of the queued messages.
     std::size_t bytes() const { return bytes_; }
     // Returns true if some item has not yet taken part in an extra round.

@@ -88,12 +88,10 @@ void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
                 now - member.state_change <= config_.gossip_to_the_dead_time);
     };
     const std::size_t n = table_.size();
-    // Gossip is most of the load on a congested link, so it slows down more than the probes do.
-    const unsigned fanout = (config_.gossip_nodes + slowdown_.factor() - 1) / slowdown_.factor();
     unsigned sent = 0;
     unsigned empty_attempts = 0;
     const Member* last_recipient = nullptr;
-    for (std::size_t visited = 0; visited < n && sent < fanout; ++visited) {
+    for (std::size_t visited = 0; visited < n && sent < fanout(); ++visited) {
         const Member& member = *table_.entries()[cursor_ % n];
         if (is_recipient(member)) {
             if (sender_.gossip(member.endpoint, member.understands_crc(), round, out)) {
@@ -111,6 +109,18 @@ void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
     // Every item is waiting for a recipient that does not exist. Resend so that the queues drain.
     if (round == BroadcastQueue::Round::Regular && sent == 0 && last_recipient != nullptr)
         sender_.gossip_again(last_recipient->endpoint, last_recipient->understands_crc(), out);
+}
+
+// Gossip is most of the load on a congested link, so it slows down more than the probes do.
+unsigned Gossip::fanout() const {
+    return (config_.gossip_nodes + slowdown_.factor() - 1) / slowdown_.factor();
+}
+
+Duration Gossip::time_to_send(std::size_t packets) const {
+    const std::size_t peers = std::max<std::size_t>(table_.live(), 1) - 1;
+    const std::size_t per_round = std::max<std::size_t>(std::min<std::size_t>(fanout(), peers), 1);
+    const auto rounds = static_cast<Duration::rep>((packets + per_round - 1) / per_round);
+    return config_.gossip_interval * slowdown_.factor() * rounds;
 }
 
 TimePoint Gossip::next_deadline() const {

@@ -26,8 +26,11 @@ public:
 
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const;
+    // Returns how long the regular rounds take to send this many packets to the live members.
+    Duration time_to_send(std::size_t packets) const;
 
 private:
+    unsigned fanout() const;
     void round(TimePoint now, BroadcastQueue::Round round, Output& out);
     TimePoint next_phase(TimePoint after) const;
 

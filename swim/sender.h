@@ -77,6 +77,11 @@ public:
     std::uint64_t backlog(Tier tier) const {
         return users_[static_cast<std::size_t>(tier)].backlog();
     }
+    // See BroadcastQueue::packets_to_finish().
+    std::size_t packets_to_finish(Tier tier, std::size_t count) const {
+        return users_[static_cast<std::size_t>(tier)].packets_to_finish(
+            count, gossip_budget(), compound_part_overhead, user_limit_, max_compound_parts);
+    }
     std::uint64_t packets() const { return packets_; }
     std::uint64_t bytes() const { return bytes_; }
     const MessageCounts& counts() const { return counts_; }

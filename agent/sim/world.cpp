@@ -244,6 +244,8 @@ std::optional<RequestId> World::submit(HostId id, std::string_view description, 
     input(at(id), [&](Node& node, TimePoint now) {
         Result<Effects> result = (node.*method)(now, number, arguments...);
         accepted = result.has_value();
+        if (!accepted)
+            last_rejection_ = result.error().text;
         return accepted ? *std::move(result) : Effects{};
     });
     if (!accepted) {

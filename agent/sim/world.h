@@ -126,6 +126,8 @@ public:
     }
     Result<void> publish_host_list(HostId host, const Bytes& list);
     void refresh_hosts(HostId host);
+    // Returns the error of the last request that a node has rejected.
+    const std::string& last_rejection() const { return last_rejection_; }
     // These three return nullopt if the node rejects the request. Results are passed to the watch()
     // callbacks and recorded in the Host.
     std::optional<RequestId> user_event(HostId host, BytesView name, BytesView payload,
@@ -272,6 +274,7 @@ private:
     Network network_;
     Streams streams_;
     Transcript transcript_;
+    std::string last_rejection_;
 
     std::deque<Host> hosts_;
     std::vector<RunId> run_ids_;                 // indexed by host; 0 if it has no process

@@ -194,6 +194,33 @@ TEST_CASE("User events: a flood is throttled before the oldest queued event beco
     CHECK(newer_at_last_copy <= 3 * buffer / 4);
 }
 
+TEST_CASE("User events: a refusal names a wait that suffices, and is not far too long") {
+    const auto seed = GENERATE(from_range(seeds(2)));
+    const std::size_t members = GENERATE(2U, 3U, 5U, 12U);
+    const std::size_t size = GENERATE(3U, 400U);
+    const bool is_mixed = GENERATE(false, true);
+    CAPTURE(seed, members, size, is_mixed);
+    Sim sim{seed};
+    sim.start(members);
+    sim.run_for(30s);
+    std::size_t sent = 0;
+    const auto send = [&] {
+        return sim.user_event(0, "e", Bytes(is_mixed ? ++sent * 37 % size : size, 'x'));
+    };
+    for (int burst = 0; burst < 3; ++burst) {
+        for (int events = 0; send(); ++events)
+            REQUIRE(events < 1000);
+        const std::string refusal = sim.last_rejection();
+        CAPTURE(burst, refusal);
+        const Duration wait = std::stoi(refusal.substr(refusal.find("; wait ") + 7)) * 1ms;
+        sim.run_for(wait / 3);
+        if (burst == 0 && wait > 1s)
+            CHECK_FALSE(send());
+        sim.run_for(wait - wait / 3);
+        CHECK(send());
+    }
+}
+
 TEST_CASE("User events: a lone member can send any number of events") {
     Sim sim{1};
     sim.start(1);
