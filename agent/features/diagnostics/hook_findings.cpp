@@ -57,7 +57,7 @@ void check_hooks(const HookFacts& facts, Report& out) {
                      hook.last_why + "; " + format::pluralize(hook.waiting, "event", "events") +
                          " queued",
                      "fix its command (muster hooks test " + hook.name +
-                         " shows the output); the agent retries the queued events"});
+                         " shows the output); muster reload then retries the queued events"});
         }
         if (hook.dead > 0) {
             out.warn(Rank::Hooks, "hook " + hook.name + " has " +
@@ -70,7 +70,7 @@ void check_hooks(const HookFacts& facts, Report& out) {
                      "that event waits behind an earlier one that is being retried; last error: " +
                          hook.last_why,
                      "make the hook succeed when it has nothing to do, as in docs/leader.md; "
-                     "changing its configuration and running muster reload retries it at once"});
+                     "muster reload then retries it at once"});
         }
         if (hook.unreported > 0) {
             out.add({"hook " + hook.name + " has missed events",

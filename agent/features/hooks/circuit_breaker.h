@@ -26,6 +26,8 @@ public:
     // Returns when the next trial is allowed. Meaningful only while the breaker is open.
     TimePoint open_until() const { return open_until_; }
 
+    // Allows the next trial at once.
+    void end_pause() { open_until_ = TimePoint::min(); }
     void record_success();
     void record_failure(TimePoint now, std::uint64_t delivery);
 

@@ -269,15 +269,25 @@ void DeliveryQueue::unschedule(GroupId id) {
 
 void DeliveryQueue::set_spec(const Spec& spec) {
     spec_ = std::make_shared<Spec>(spec);
+    for (auto& [id, group] : groups_)
+        if (!group.running && group.attempts == 0)
+            advance(id, group, group.added + spec.debounce);
+}
+
+void DeliveryQueue::advance_retries() {
     for (auto& [id, group] : groups_) {
-        if (group.running)
+        if (group.running || group.attempts == 0)
             continue;
-        const Duration delay = group.attempts == 0 ? Duration(spec.debounce) : Duration::zero();
-        const bool may_start = startable_.erase({group.due, id}) > 0;
-        group.due = std::min(group.due, group.added + delay);
-        if (may_start)
-            startable_.emplace(group.due, id);
+        group.retry_at = std::max(group.retry_at, group.due);
+        advance(id, group, group.added);
     }
+}
+
+void DeliveryQueue::advance(GroupId id, Group& group, TimePoint due) {
+    const bool may_start = startable_.erase({group.due, id}) > 0;
+    group.due = std::min(group.due, due);
+    if (may_start)
+        startable_.emplace(group.due, id);
 }
 
 bool DeliveryQueue::is_first(const Group& group, GroupId id) const {

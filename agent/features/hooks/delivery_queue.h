@@ -33,6 +33,7 @@ public:
         unsigned attempts = 0;  // failed or interrupted attempts
         TimePoint added{};
         TimePoint due{};
+        TimePoint retry_at = TimePoint::min();  // what `due` was before advance_retries()
         bool running = false;
         bool is_replay = false;  // the operator replayed it from the dead letters
     };
@@ -41,9 +42,10 @@ public:
 
     const Spec& spec() const { return *spec_; }
     std::shared_ptr<const Spec> shared_spec() const { return spec_; }
-    // Replaces the spec. Pending retries become due at once, and debounce delays are capped at the
-    // new setting.
+    // Replaces the spec. Debounce delays are capped at the new setting.
     void set_spec(const Spec& spec);
+    // Makes the groups that wait for a retry due at once.
+    void advance_retries();
 
     // Adds a delivery that may run after `delay`. Appends the sequence numbers of deliveries
     // superseded by Spec::debounce to `replaced`.
@@ -102,6 +104,7 @@ private:
     void release(GroupId id, const std::vector<Bytes>& subjects);
     void schedule_fronts(const std::vector<Bytes>& subjects);
     void unschedule(GroupId id);
+    void advance(GroupId id, Group& group, TimePoint due);
     bool is_first(const Group& group, GroupId id) const;
     TimePoint batch_deadline() const;
 

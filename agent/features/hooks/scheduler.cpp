@@ -167,7 +167,9 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
             continue;
         }
         hooks.push_back(std::move(*found));
-        // A changed hook may have been fixed, so try it at once.
+        // The hook or its script may have been fixed, so try it at once.
+        hooks.back()->breaker.end_pause();
+        hooks.back()->queue.advance_retries();
         if (!(hooks.back()->queue.spec() == spec)) {
             hooks.back()->breaker = CircuitBreaker();
             hooks.back()->on_trial = 0;
@@ -510,7 +512,8 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
         if (trial)
             hook.last_trial = hook.on_trial = *id;
         hook.queue.mark_running(*id);
-        running_[++last_run_] = {hook.stats.name, *id};
+        const bool is_extra = timestamp.monotonic < group.retry_at;
+        running_[++last_run_] = {hook.stats.name, *id, is_extra};
         if (is_shared)
             hook.coordinator->on_started(last_run_, group.seqs);
         out.starts.push_back({.run = last_run_,
@@ -519,7 +522,7 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
                               .seqs = group.seqs,
                               .attempt = group.attempts + 1,
                               .merge = !group.merged.empty(),
-                              .counts_as_attempt = !trial});
+                              .counts_as_attempt = !trial && !is_extra});
     }
 }
 
@@ -547,17 +550,18 @@ Scheduler::Actions Scheduler::tick(Timestamp timestamp, const Conditions& condit
     return out;
 }
 
-void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64_t id,
+void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, const Running& run,
                                const RunResult& result, Actions& out) {
+    const DeliveryQueue::GroupId id = run.group;
     const Spec& spec = hook.queue.spec();
     const DeliveryQueue::Group& group = hook.queue.group(id);
     const std::vector<std::uint64_t> seqs = group.seqs;
+    const CircuitBreaker::State state = hook.breaker.state(timestamp.monotonic);
     const bool counts_as_attempt =
-        result.ran && hook.breaker.state(timestamp.monotonic) == CircuitBreaker::State::Closed;
+        result.ran && !run.is_extra && state == CircuitBreaker::State::Closed;
     const bool should_log = result.ran || hook.backoff_until == TimePoint::min();
     const bool affects_breaker =
-        hook.breaker.state(timestamp.monotonic) != CircuitBreaker::State::HalfOpen ||
-        id == hook.last_trial;
+        state == CircuitBreaker::State::HalfOpen ? id == hook.last_trial : !run.is_extra;
     if (!result.ran)
         hook.backoff_until = timestamp.monotonic + start_backoff;
     else if (affects_breaker)
@@ -585,7 +589,10 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
         warning += dead_letter_text(seqs.front(), attempts);
         hook.queue.finish(id);
     } else {
-        const Duration delay = retry_delay(std::max(1U, attempts), random_);
+        // An extra attempt leaves the schedule as it was, so that reloads cannot delay a retry.
+        const Duration delay = run.is_extra
+                                   ? std::max(group.retry_at - timestamp.monotonic, start_backoff)
+                                   : retry_delay(std::max(1U, attempts), random_);
         outcome.next_ns = timestamp.wall_ns + delay.count();
         const Duration until_trial =
             stopped ? hook.breaker.open_until() - timestamp.monotonic : Duration::zero();
@@ -627,7 +634,7 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     MUSTER_ASSERT(hook != nullptr);
     const std::uint64_t given_up = hook->stats.given_up;
     const std::vector<std::uint64_t> seqs = hook->queue.group(entry.group).seqs;
-    end_run(timestamp, *hook, entry.group, result, out);
+    end_run(timestamp, *hook, entry, result, out);
     hook->cannot_start = !result.ok && !result.ran;
     update(timestamp, *hook);
     if (hook->coordinator) {
@@ -641,14 +648,15 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     return out;
 }
 
-void Scheduler::end_run(Timestamp timestamp, HookState& hook, std::uint64_t id,
+void Scheduler::end_run(Timestamp timestamp, HookState& hook, const Running& run,
                         const RunResult& result, Actions& out) {
+    const DeliveryQueue::GroupId id = run.group;
     if (id == hook.on_trial)
         hook.on_trial = 0;
     // As in Serf, a handler's exit status has no effect. Many exit with 1 for events they ignore.
     const bool is_final = result.ok || (result.ran && hook.queue.spec().serf);
     if (!is_final) {
-        handle_failure(timestamp, hook, id, result, out);
+        handle_failure(timestamp, hook, run, result, out);
         return;
     }
     if (result.ran)

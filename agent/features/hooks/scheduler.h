@@ -96,7 +96,8 @@ public:
         std::vector<std::uint64_t> seqs;  // never empty
         unsigned attempt = 1;
         bool merge = false;  // pass the changes through net_changes()
-        // The caller must store `attempt` before it starts the process. False for a trial run.
+        // The caller must store `attempt` before it starts the process. False for a trial run, and
+        // for a retry that a reload has brought forward.
         bool counts_as_attempt = true;
     };
     struct Actions {
@@ -114,7 +115,8 @@ public:
     ~Scheduler();
 
     // Replaces the set of hooks. A hook whose name is unchanged keeps its pending deliveries. Those
-    // of removed hooks are discarded. Runs in progress continue. `self` is this agent's name.
+    // of removed hooks are discarded. Runs in progress continue. Waiting retries and a paused hook
+    // get an extra attempt at once. `self` is this agent's name.
     // REQUIRES: the filters compile.
     void configure(const std::vector<Spec>& specs, const Bytes& self = {});
     // Loads the call logs, and adds the deliveries of the previous run. After a reload, pass none.
@@ -177,6 +179,11 @@ public:
 
 private:
     struct HookState;
+    struct Running {
+        std::string hook;
+        std::uint64_t group;
+        bool is_extra;  // a reload has caused it before the group's retry was due
+    };
     HookState* find(const std::string& hook) const;
     static void skip(HookState& hook, const std::vector<std::uint64_t>& seqs, Timestamp timestamp,
                      Actions& out);
@@ -185,9 +192,9 @@ private:
     static void collect(Timestamp timestamp, HookState& hook, Actions& out);
     Progress progress(TimePoint now, const std::string& name, Duration uptime,
                       bool is_behind) const;
-    void end_run(Timestamp timestamp, HookState& hook, std::uint64_t id, const RunResult& result,
+    void end_run(Timestamp timestamp, HookState& hook, const Running& run, const RunResult& result,
                  Actions& out);
-    void handle_failure(Timestamp timestamp, HookState& hook, std::uint64_t id,
+    void handle_failure(Timestamp timestamp, HookState& hook, const Running& run,
                         const RunResult& result, Actions& out);
     std::optional<std::uint64_t> next_in_handler_order(HookState& handler) const;
     void judge_failures(Timestamp timestamp, HookState& hook, Actions& out);
@@ -198,10 +205,6 @@ private:
                    Actions& out);
 
     std::vector<std::unique_ptr<HookState>> hooks_;
-    struct Running {
-        std::string hook;
-        std::uint64_t group;
-    };
     std::map<RunId, Running> running_;
     RunId last_run_ = 0;
     Conditions conditions_;  // the latest

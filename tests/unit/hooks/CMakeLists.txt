@@ -9,6 +9,7 @@ muster_test(hooks_tests
     net_change_test.cpp
     open_query_test.cpp
     quorum_check_test.cpp
+    reload_retry_test.cpp
     replay_test.cpp
     scheduler_test.cpp
     settings_update_test.cpp
