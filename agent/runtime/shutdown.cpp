@@ -11,8 +11,6 @@ namespace {
 constexpr Duration leave_grace = std::chrono::seconds(2);
 // Added on top for a voter that asks to be replaced.
 constexpr Duration for_good_grace = std::chrono::seconds(5);
-// How long hooks may keep running after the leave.
-constexpr Duration hooks_grace = std::chrono::seconds(5);
 // How long the last events may take to reach the journal, the watches and the other members.
 constexpr Duration events_grace = std::chrono::seconds(2);
 constexpr Duration events_poll_interval = std::chrono::milliseconds(5);
@@ -76,7 +74,7 @@ void Shutdown::on_left() {
 
 void Shutdown::wait_for_hooks() {
     leave_deadline_ = never;
-    hook_deadline_ = loop_.now() + hooks_grace;
+    hook_deadline_ = loop_.now() + hooks::stop_grace;
     event_deadline_ = loop_.now() + events_grace;
     hooks_.stop_batching();
     // The client that requested the shutdown must get its reply first.

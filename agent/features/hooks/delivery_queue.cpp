@@ -4,6 +4,7 @@
 
 #include "agent/features/hooks/start_joins.h"
 #include "swim/base/assert.h"
+#include "swim/base/lookup.h"
 
 namespace muster::hooks {
 
@@ -215,6 +216,32 @@ bool DeliveryQueue::delays_leader_change() const {
         return kind == Kind::LeaderAcquired || kind == Kind::LeaderLost ||
                kind == Kind::UnfencedLeader;
     });
+}
+
+bool DeliveryQueue::has_kind(const Bytes& subject, history::Kind kind) const {
+    const auto queue = by_subject_.find(subject);
+    return queue != by_subject_.end() &&
+           std::any_of(queue->second.begin(), queue->second.end(),
+                       [&](GroupId id) { return groups_.at(id).kind == kind; });
+}
+
+std::optional<DeliveryQueue::GroupId> DeliveryQueue::next_for_demotion() const {
+    using history::Kind;
+    const Bytes subject = subject_of(Kind::LeaderLost, {});
+    if (!has_kind(subject, Kind::LeaderLost) && !has_kind(subject, Kind::UnfencedLeader))
+        return std::nullopt;
+    const GroupId first = by_subject_.at(subject).front();
+    return startable_.contains({TimePoint::min(), first}) ? std::optional(first) : std::nullopt;
+}
+
+bool DeliveryQueue::serves_stop(GroupId id, BytesView self) const {
+    using history::Kind;
+    const auto precedes = [&](Kind kind) {
+        const Bytes subject = subject_of(kind, self);
+        return is_in(subject, groups_.at(id).subjects) && has_kind(subject, kind);
+    };
+    return precedes(Kind::LeaderLost) || precedes(Kind::UnfencedLeader) ||
+           precedes(Kind::MemberLeave) || precedes(Kind::ServiceDown);
 }
 
 DeliveryQueue::GroupId DeliveryQueue::split_off(GroupId id, const std::vector<Bytes>& members) {

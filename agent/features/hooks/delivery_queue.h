@@ -69,6 +69,11 @@ public:
     bool has_service_event(const Bytes& member) const;
     // Returns true if a change of this host's role waits behind a delivery that has failed.
     bool delays_leader_change() const;
+    // Returns the runnable group that is, or must run before, a possible end of this host's
+    // leadership. Returns nullopt if there is none.
+    std::optional<GroupId> next_for_demotion() const;
+    // Returns true if the group is, or must run before, an event that the stop of `self` causes.
+    bool serves_stop(GroupId id, BytesView self) const;
     // Moves `members` from a runnable group to a new one, and returns the group of the others.
     // REQUIRES: `members` are some, but not all, of the keys of Group::merged.
     GroupId split_off(GroupId id, const std::vector<Bytes>& members);
@@ -103,6 +108,7 @@ private:
     void enqueue(Group group);
     void release(GroupId id, const std::vector<Bytes>& subjects);
     void schedule_fronts(const std::vector<Bytes>& subjects);
+    bool has_kind(const Bytes& subject, history::Kind kind) const;
     void unschedule(GroupId id);
     void advance(GroupId id, Group& group, TimePoint due);
     bool is_first(const Group& group, GroupId id) const;

@@ -1,6 +1,7 @@
 #include "agent/features/hooks/scheduler.h"
 
 #include <algorithm>
+#include <deque>
 #include <set>
 #include <utility>
 
@@ -73,6 +74,11 @@ std::set<std::uint64_t> seqs_for(const std::string& hook,
 // which has far fewer groups than this, so some handler can always run.
 constexpr std::size_t max_groups_examined = 32;
 
+// A stopping agent expects a run to take as long as the longest of this many, plus a quarter and a
+// margin for its start.
+constexpr std::size_t remembered_runs = 4;
+constexpr Duration run_time_margin = std::chrono::milliseconds(250);
+
 }  // namespace
 
 bool may_run(Spec::Only only, const Conditions& conditions) {
@@ -135,6 +141,7 @@ struct Scheduler::HookState {
     TimePoint backoff_until = TimePoint::min();  // set after a failure to start
     bool cannot_start = false;                   // the last run got no process
     bool resyncing = false;
+    std::deque<Duration> run_times;  // of the latest runs
 };
 
 Scheduler::Scheduler(std::uint64_t seed) : random_(seed) {}
@@ -157,6 +164,7 @@ bool Scheduler::has_service_event(const std::string& hook, const Bytes& member) 
 }
 
 void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
+    self_ = self;
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {
         const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
@@ -199,7 +207,7 @@ void Scheduler::update(Timestamp timestamp, HookState& hook) const {
         return;
     const CircuitBreaker::State state = hook.breaker.state(timestamp.monotonic);
     Coordinator::Health health = Coordinator::Health::Working;
-    if (is_stopping_ || conditions_.is_leaving || conditions_.journal_fails ||
+    if (is_stopping() || conditions_.is_leaving || conditions_.journal_fails ||
         hook.awaits_member_news(conditions_) || state == CircuitBreaker::State::Open) {
         health = Coordinator::Health::Stopped;
     } else if (state == CircuitBreaker::State::HalfOpen || hook.cannot_start) {
@@ -373,12 +381,17 @@ Scheduler::Actions Scheduler::skip_deliveries(Timestamp timestamp, RunId run,
 // Returns the next group that a Serf handler may run. A member must wait while another handler has
 // an earlier event about it. Such members are split off, because two calls could otherwise wait for
 // each other.
-std::optional<std::uint64_t> Scheduler::next_in_handler_order(HookState& handler) const {
+std::optional<std::uint64_t> Scheduler::next_in_handler_order(
+    HookState& handler, const std::set<std::uint64_t>& passed_over) const {
     DeliveryQueue::GroupId after = 0;
     for (std::size_t examined = 0; examined < max_groups_examined; ++examined) {
         const auto id = handler.queue.next(after);
         if (!id || *id <= after)
             break;
+        if (passed_over.contains(*id)) {
+            after = *id;
+            continue;
+        }
         const auto& merged = handler.queue.group(*id).merged;
         std::vector<Bytes> blocked;
         for (const auto& member : merged) {
@@ -457,6 +470,32 @@ Scheduler::Verdict Scheduler::judge_run(TimePoint now, HookState& hook, std::uin
     return Verdict::Wait;
 }
 
+// Returns true if the agent is stopping, and would probably kill the group's run. The events of the
+// stop itself always get their chance, because they would be useless after the next start.
+bool Scheduler::would_outlast_agent(TimePoint now, const HookState& hook, std::uint64_t id) const {
+    if (!is_stopping() && !conditions_.is_leaving)
+        return false;
+    Duration longest = hook.run_times.empty() ? Duration() : std::ranges::max(hook.run_times);
+    for (const auto& [run, running] : running_)
+        if (running.hook == hook.stats.name)
+            longest = std::max(longest, now - running.started);
+    // The grace begins when the leave ends, which may be at any moment.
+    const TimePoint exit = is_stopping() ? exit_at_ : now + stop_grace;
+    return now + longest * 5 / 4 + run_time_margin > exit && !hook.queue.serves_stop(id, self_);
+}
+
+std::optional<std::uint64_t> Scheduler::next_group(
+    HookState& hook, std::uint64_t after, const std::set<std::uint64_t>& passed_over) const {
+    if (hook.queue.spec().serf)
+        return next_in_handler_order(hook, passed_over);
+    // Other events must not use up the time that `leader-lost` needs.
+    if (is_stopping() || conditions_.is_leaving) {
+        if (const auto id = hook.queue.next_for_demotion(); id && !passed_over.contains(*id))
+            return id;
+    }
+    return hook.queue.next(after);
+}
+
 void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
                           Actions& out) {
     hook.queue.promote_due(timestamp.monotonic);
@@ -483,8 +522,7 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
     // prove nothing, so the trial does not wait for them.
     while (state != CircuitBreaker::State::Open && !(trial && hook.on_trial != 0) &&
            hook.queue.running() < hook.queue.spec().concurrency) {
-        const auto id =
-            hook.queue.spec().serf ? next_in_handler_order(hook) : hook.queue.next(after);
+        const auto id = next_group(hook, after, passed_over);
         if (!id || passed_over.contains(*id) || passed_over.size() == Coordinator::max_examined)
             break;
         const DeliveryQueue::Group& group = hook.queue.group(*id);
@@ -509,11 +547,16 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
             hook.queue.finish(*id);
             continue;
         }
+        if (would_outlast_agent(timestamp.monotonic, hook, *id)) {
+            hook.wait_deadline = std::min(hook.wait_deadline, timestamp.monotonic + stop_grace);
+            passed_over.insert(after = *id);
+            continue;
+        }
         if (trial)
             hook.last_trial = hook.on_trial = *id;
         hook.queue.mark_running(*id);
         const bool is_extra = timestamp.monotonic < group.retry_at;
-        running_[++last_run_] = {hook.stats.name, *id, is_extra};
+        running_[++last_run_] = {hook.stats.name, *id, is_extra, timestamp.monotonic};
         if (is_shared)
             hook.coordinator->on_started(last_run_, group.seqs);
         out.starts.push_back({.run = last_run_,
@@ -632,6 +675,10 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     running_.erase(found);
     HookState* const hook = find(entry.hook);
     MUSTER_ASSERT(hook != nullptr);
+    if (result.ran)
+        hook->run_times.push_back(timestamp.monotonic - entry.started);
+    if (hook->run_times.size() > remembered_runs)
+        hook->run_times.pop_front();
     const std::uint64_t given_up = hook->stats.given_up;
     const std::vector<std::uint64_t> seqs = hook->queue.group(entry.group).seqs;
     end_run(timestamp, *hook, entry, result, out);
@@ -719,7 +766,7 @@ Progress Scheduler::progress(TimePoint now, const std::string& name, Duration up
     const HookState* const hook = find(name);
     if (hook == nullptr)
         return presumed_progress;
-    if (is_stopping_ || conditions_.journal_fails || hook->stats.unreported > 0 ||
+    if (is_stopping() || conditions_.journal_fails || hook->stats.unreported > 0 ||
         hook->cannot_start || hook->breaker.state(now) != CircuitBreaker::State::Closed) {
         return {};
     }
@@ -791,8 +838,8 @@ TimePoint Scheduler::next_deadline(TimePoint now) const {
     return next;
 }
 
-void Scheduler::stop_batching() {
-    is_stopping_ = true;
+void Scheduler::stop_batching(TimePoint now) {
+    exit_at_ = now + stop_grace;
     for (const auto& hook : hooks_)
         hook->queue.stop_batching();
 }

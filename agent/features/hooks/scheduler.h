@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -167,8 +168,8 @@ public:
     void requeue(TimePoint now, RunId run);
     TimePoint next_deadline(TimePoint now) const;
     // Stops waiting for batches to fill, and leaves shared events to other hosts. Call when the
-    // agent is shutting down.
-    void stop_batching();
+    // stop_grace of a stopping agent begins.
+    void stop_batching(TimePoint now);
     bool is_busy() const;   // a hook is running, could start now, or is talking to other hosts
     bool has_work() const;  // a delivery or a resync is pending
 
@@ -183,6 +184,7 @@ private:
         std::string hook;
         std::uint64_t group;
         bool is_extra;  // a reload has caused it before the group's retry was due
+        TimePoint started;
     };
     HookState* find(const std::string& hook) const;
     static void skip(HookState& hook, const std::vector<std::uint64_t>& seqs, Timestamp timestamp,
@@ -196,11 +198,16 @@ private:
                  Actions& out);
     void handle_failure(Timestamp timestamp, HookState& hook, const Running& run,
                         const RunResult& result, Actions& out);
-    std::optional<std::uint64_t> next_in_handler_order(HookState& handler) const;
+    std::optional<std::uint64_t> next_in_handler_order(
+        HookState& handler, const std::set<std::uint64_t>& passed_over) const;
     void judge_failures(Timestamp timestamp, HookState& hook, Actions& out);
     enum class Verdict : std::uint8_t { Run, Wait, PassOver, Skip };
     Verdict judge_run(TimePoint now, HookState& hook, std::uint64_t id, TimePoint since,
                       Actions& out);
+    bool would_outlast_agent(TimePoint now, const HookState& hook, std::uint64_t id) const;
+    std::optional<std::uint64_t> next_group(HookState& hook, std::uint64_t after,
+                                            const std::set<std::uint64_t>& passed_over) const;
+    bool is_stopping() const { return exit_at_ != never; }
     void tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
                    Actions& out);
 
@@ -210,7 +217,8 @@ private:
     Conditions conditions_;  // the latest
     TimePoint lacked_view_at_ = TimePoint::min();
     SplitGuard guard_;
-    bool is_stopping_ = false;
+    Bytes self_;
+    TimePoint exit_at_ = never;  // when a stopping agent kills its hooks
     Random random_;
 };
 

@@ -60,6 +60,8 @@ inline bool needs_large_side(Spec::Only only) {
 }
 
 inline constexpr Duration max_wait_for_leader = std::chrono::seconds(60);
+// How long a stopping agent lets its hooks run, once it has left or resigned.
+inline constexpr Duration stop_grace = std::chrono::seconds(5);
 
 // Upper limits for the configuration.
 inline constexpr std::size_t max_hooks = 64;

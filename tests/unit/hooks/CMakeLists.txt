@@ -15,6 +15,7 @@ muster_test(hooks_tests
     settings_update_test.cpp
     split_guard_test.cpp
     start_joins_test.cpp
+    stop_test.cpp
     survey_test.cpp
     test_invocation_test.cpp
     LIBS muster_hooks muster_json)

@@ -31,7 +31,7 @@ public:
         .is_leader = true, .leader_known = true, .quorum = true, .majority = true};
 
     void configure(const std::vector<Spec>& specs) {
-        scheduler_.configure(specs);
+        scheduler_.configure(specs, "self");
         for (const Spec& spec : specs)
             specs_[spec.name] = spec;
     }
@@ -103,7 +103,7 @@ public:
     void overflowed(const std::string& name, std::uint64_t lost) {
         scheduler_.set_lost_count(name, lost);
     }
-    void hurry() { scheduler_.stop_batching(); }
+    void hurry() { scheduler_.stop_batching(now_); }
     void drop(const std::string& name, std::uint64_t seq) { scheduler_.drop(name, seq); }
 
     std::vector<std::string> outcomes() { return std::exchange(outcomes_, {}); }

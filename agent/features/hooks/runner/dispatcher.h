@@ -73,7 +73,7 @@ public:
     bool awaits(const history::Change& change) const;
     // Returns true if a hook is running or about to run.
     bool is_busy() const;
-    // Stops waiting for batches to fill. Call when the agent is shutting down.
+    // Stops waiting for batches to fill. Call when the stop_grace of a stopping agent begins.
     void stop_batching();
     // Stops starting hooks. The destructor kills those still running, and they run again after the
     // next start.
