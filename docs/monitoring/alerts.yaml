@@ -204,8 +204,9 @@ groups:
           action: "Raise the hook's `concurrency` or `queue`."
 
       # The manual's hook "absent" is exempt, because its script waits for 15 minutes.
+      # So is an agent that has just started, because its events have aged while it was down.
       - alert: MusterHookLate
-        expr: muster_hook_oldest_seconds{hook!="absent"} > 300
+        expr: muster_hook_oldest_seconds{hook!="absent"} > 300 unless ignoring (hook) muster_uptime_seconds < 300
         for: 1m
         labels:
           severity: warning

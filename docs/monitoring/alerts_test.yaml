@@ -323,6 +323,23 @@ tests:
           - labels: '{alertname="MusterHookStopped", hook="page"}'
             value: 1
 
+  - name: MusterHookLate gives an agent time to catch up after a long shutdown
+    interval: 1m
+    input_series:
+      - series: 'muster_hook_oldest_seconds{job="muster", instance="a", hook="slow"}'
+        values: '200000+60x10'
+      - series: 'muster_uptime_seconds{job="muster", instance="a"}'
+        values: '0+60x10'
+    promql_expr_test:
+      - expr: count by (hook) (ALERTS{alertname="MusterHookLate"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (hook) (ALERTS{alertname="MusterHookLate", alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - labels: '{hook="slow"}'
+            value: 1
+
   - name: MusterHookLate ignores the wait of the hook absent, but no other hook
     interval: 1m
     input_series:

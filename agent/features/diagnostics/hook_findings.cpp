@@ -94,6 +94,27 @@ void check_unrepaired_losses(const HookFacts& facts, Report& out) {
     }
 }
 
+// A Serf handler is not retried, and many exit with 1 for the events that they ignore. They do so
+// in silence, and mostly select all events. The agent cannot be sure, so this is only a note.
+void check_serf_handlers(const HookFacts& facts, Report& out) {
+    constexpr std::uint64_t min_silent_failures = 3;
+    for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
+        const hooks::HookStatus& hook = facts.hooks[i];
+        const hooks::Spec& spec = facts.hook_specs[i];
+        if (!spec.serf || hook.done > 0 || hook.failed == 0)
+            continue;
+        const bool is_silent = hook.last_status == 1 && hook.last_output.empty();
+        const bool may_ignore_them = spec.on.has_all_queries() ||
+                                     spec.on.contains(history::Kind::UserEvent, {}) ||
+                                     hook.failed < min_silent_failures;
+        if (is_silent && may_ignore_them)
+            continue;
+        out.notes.push_back("hook " + hook.name + " has failed in every run, and is not retried " +
+                            "(see `muster hooks status`)" +
+                            last_error_text(hook, spec, out.audience));
+    }
+}
+
 // A hook for `all` has not asked for these events.
 bool awaits_elected_leader(const hooks::Spec& spec) {
     const std::vector<std::string> filters = hooks::EventSet::split(spec.on_text);
@@ -168,7 +189,7 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
         const Duration normal = normal_delay(spec.timeout) + spec.batch + spec.debounce;
         if (hook.breaker != hooks::CircuitBreaker::State::Closed)
             continue;
-        if (hook.oldest <= normal || hook.waiting <= hook.running) {
+        if (hook.oldest - hook.downtime <= normal || hook.waiting <= hook.running) {
             if (hook.is_failing && hook.waiting > 0) {
                 out.notes.push_back("hook " + hook.name +
                                     " is failing (see `muster hooks status`)" +
@@ -219,6 +240,7 @@ void diagnose(const HookFacts& facts, Report& out) {
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);
     check_unrepaired_losses(facts, out);
+    check_serf_handlers(facts, out);
     for (const FailingWatch& watch : facts.watches)
         check_watch(watch, out);
 }

@@ -436,6 +436,15 @@ TimePoint DeliveryQueue::next_deadline() const {
     return later == startable_.end() ? batch_deadline() : std::min(batch_deadline(), later->first);
 }
 
+std::optional<std::uint64_t> DeliveryQueue::first_seq() const {
+    std::optional<std::uint64_t> first;
+    if (!batch_.empty())
+        first = batch_.front().seq;
+    if (!groups_.empty() && (!first || groups_.begin()->first < *first))
+        first = groups_.begin()->first;
+    return first;
+}
+
 std::optional<TimePoint> DeliveryQueue::oldest() const {
     std::optional<TimePoint> oldest;
     if (!batch_.empty())

@@ -100,7 +100,10 @@ public:
         return deliveries_ + replays_.size();
     }  // includes running deliveries
     std::size_t running() const { return running_; }
+    // Returns when the oldest pending delivery was added.
     std::optional<TimePoint> oldest() const;
+    // Returns the lowest pending sequence number, or nullopt if there is none.
+    std::optional<std::uint64_t> first_seq() const;
 
 private:
     void flush_batch(TimePoint now, std::vector<std::uint64_t>& skipped);

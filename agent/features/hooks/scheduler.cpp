@@ -120,6 +120,29 @@ struct Scheduler::HookState {
             }
         }
     }
+    // Notes what a delivery went through before this run of the agent.
+    void note_restored(Timestamp timestamp, const history::Delivery& delivery) {
+        const auto since_event = [&](std::int64_t wall_ns) {
+            return Duration(std::max(wall_ns, delivery.event_ns) - delivery.event_ns);
+        };
+        restored[delivery.seq] = {timestamp.monotonic, since_event(timestamp.wall_ns),
+                                  since_event(std::min(timestamp.wall_ns, delivery.next_ns))};
+        // An overdue retry runs at once, and will show whether the hook still fails.
+        if (delivery.next_ns > timestamp.wall_ns) {
+            stats.is_failing = true;
+            stats.last_why = "attempt " + std::to_string(delivery.attempts) +
+                             " failed before the agent restarted";
+        }
+    }
+    void add_age(TimePoint now, HookStatus& status) const {
+        status.oldest = now - queue.oldest().value_or(now);
+        const auto first = restored.find(queue.first_seq().value_or(0));
+        if (first == restored.end())
+            return;
+        const Restored& past = first->second;
+        status.oldest = now - past.loaded + past.age;
+        status.downtime = past.age - (stats.is_failing ? past.failing_for : Duration::zero());
+    }
     void on_dropped(std::uint64_t seq) {
         unjudged.erase(seq);
         if (coordinator)
@@ -142,6 +165,12 @@ struct Scheduler::HookState {
     bool cannot_start = false;                   // the last run got no process
     bool resyncing = false;
     std::deque<Duration> run_times;  // of the latest runs
+    struct Restored {
+        TimePoint loaded;
+        Duration age;          // of its event at that time
+        Duration failing_for;  // the part of `age` until its retry was due; 0 if it has none
+    };
+    std::map<std::uint64_t, Restored> restored;  // the previous run's deliveries, by number
 };
 
 Scheduler::Scheduler(std::uint64_t seed) : random_(seed) {}
@@ -242,6 +271,9 @@ Scheduler::Actions Scheduler::restore(Timestamp timestamp, const Conditions& con
                                       const history::CallHistory& history,
                                       const std::vector<history::Delivery>& waiting) {
     update_all(timestamp, conditions);
+    for (const history::Delivery& delivery : waiting)
+        if (HookState* const hook = find(delivery.hook))
+            hook->note_restored(timestamp, delivery);
     for (const auto& hook : hooks_) {
         if (!hook->coordinator)
             continue;
@@ -330,6 +362,7 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
                                             Duration::zero(), max_delay);
     std::vector<std::uint64_t> replaced;
     if (delivery.is_replay) {
+        hook->restored.erase(delivery.seq);
         hook->queue.add_replay(delivery);
         hook->queue.admit_replays(timestamp.monotonic, replaced);
     } else {
@@ -733,6 +766,8 @@ void Scheduler::end_run(Timestamp timestamp, HookState& hook, const Running& run
                                 .at_ns = timestamp.wall_ns});
     }
     hook.queue.finish(id);
+    if (hook.queue.waiting() == 0)
+        hook.restored.clear();
 }
 
 // Asks about one hook at a time, so that many hooks cannot crowd out the questions before a call.
@@ -873,17 +908,16 @@ std::vector<HookStatus> Scheduler::status(TimePoint now) const {
         one.breaker = hook->breaker.state(now);
         if (one.breaker == CircuitBreaker::State::Open)
             one.opens_in = hook->breaker.open_until() - now;
-        if (const auto oldest = hook->queue.oldest())
-            one.oldest = now - *oldest;
+        hook->add_age(now, one);
         if (hook->coordinator) {
             one.waiting_reason = one.waiting > 0 ? hook->coordinator->waiting_reason() : "";
-            if (const TimePoint due = hook->queue.next_deadline();
-                one.waiting_reason.empty() && due != never && due > now) {
-                one.waiting_reason =
-                    "the next retry or delayed call is due in " + seconds_text(due - now);
-            }
             one.missing_on = hook->survey.hosts_without_hook();
             one.last_skipped = hook->coordinator->last_skipped();
+        }
+        if (const TimePoint due = hook->queue.next_deadline();
+            one.waiting_reason.empty() && due != never && due > now) {
+            one.waiting_reason = "the next retry or delayed call is due in " +
+                                 seconds_text(std::max(due - now, one.opens_in));
         }
         all.push_back(std::move(one));
     }

@@ -73,17 +73,19 @@ struct HookStatus {
     std::uint64_t unreported = 0;  // lost events not yet reported to the hook
     CircuitBreaker::State breaker = CircuitBreaker::State::Closed;
     Duration opens_in{};     // time until an open breaker allows a trial
-    Duration oldest{};       // age of the oldest pending delivery
+    Duration oldest{};       // age of the oldest pending event
     int last_status = 0;     // exit status of the last failed run
     std::string last_why;    // empty if no run has failed
     Bytes last_output = {};  // see RunResult::excerpt; never that of a query
-    // Sentences about the oldest event that waits for other hosts, and the last one left to them.
+    // Sentences about what the oldest event waits for, and the last one left to other hosts.
     std::string waiting_reason = {};
     std::string last_skipped = {};
     std::size_t overtaken = 0;           // those of `dead` that a later event has overtaken
     std::vector<Bytes> missing_on = {};  // see Survey
     bool delays_leader_change = false;   // such an event waits behind a run that has failed
     bool is_failing = false;             // the last run for an event did not deliver it
+    // The part of `oldest` that is not the hook's fault, because the agent may have been down.
+    Duration downtime{};
 };
 
 class Scheduler {

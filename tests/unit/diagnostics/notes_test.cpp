@@ -43,11 +43,44 @@ TEST_CASE("doctor: a failing hook is a note until it falls behind, and both give
         CHECK(out.notes.empty());
         CHECK_THAT(out.findings.at(0).evidence, Contains(error));
     }
+    SECTION("after a long shutdown") {
+        hook.oldest = hook.downtime = std::chrono::hours(48);
+        diagnostics::diagnose(facts, out);
+        CHECK(out.findings.empty());
+    }
     SECTION("after a success") {
         hook.is_failing = false;
         diagnostics::diagnose(facts, out);
         CHECK(out.notes.empty());
     }
+}
+
+TEST_CASE("doctor: notes a Serf handler that always fails, but not one that ignores its events") {
+    const auto [on, failed, done, status, output, is_noted] =
+        GENERATE(table<std::string, unsigned, unsigned, int, std::string, bool>({
+            {"member-join", 1, 0, 1, "Permission denied", true},
+            {"*", 1, 0, 127, "", true},
+            {"member-join,member-leave", 3, 0, 1, "", true},
+            {"member-join,member-leave", 2, 0, 1, "", false},
+            {"*", 100, 0, 1, "", false},
+            {"member-join,user", 100, 0, 1, "", false},
+            {"*", 100, 1, 1, "ignored", false},
+            {"*", 0, 0, 0, "", false},
+        }));
+    CAPTURE(on, failed, done, status, output);
+    diagnostics::HookFacts facts;
+    hooks::Spec& spec = facts.hook_specs.emplace_back();
+    spec.serf = true;
+    spec.on = *hooks::EventSet::parse(on);
+    hooks::HookStatus& hook = facts.hooks.emplace_back();
+    hook.failed = failed;
+    hook.done = done;
+    hook.last_status = status;
+    hook.last_output = output;
+    diagnostics::Report out;
+    diagnostics::diagnose(facts, out);
+    CHECK(out.findings.empty());
+    CHECK(out.notes.size() == (is_noted ? 1 : 0));
 }
 
 TEST_CASE("doctor: queues that cannot be loaded are a problem if there are hooks") {

@@ -59,6 +59,11 @@ public:
         take(out);
     }
 
+    // Adds the deliveries of the agent's previous run.
+    void restore(const std::vector<history::Delivery>& waiting) {
+        take(scheduler_.restore(moment(), conditions, {}, waiting));
+    }
+
     void add(const std::string& name, std::uint64_t seq, history::Kind kind,
              const std::string& subject) {
         add(delivery(name, seq, kind, subject));

@@ -124,6 +124,40 @@ TEST_CASE("Scheduler: resumes the attempt count and backoff after a restart") {
     CHECK(script.outcomes() == std::vector<std::string>{"h 7 dead 6"});
 }
 
+TEST_CASE("Scheduler: a restart hides neither the age of a stuck event nor its next retry") {
+    SchedulerScript script({hook("h")});
+    history::Delivery stuck = script.delivery("h", 1, Kind::UserEvent, "deploy");
+    script.pass(1h);
+    stuck.attempts = 15;
+    stuck.next_ns = script.wall_ns() + Duration(100s).count();
+    script.restore({stuck});
+    script.pass(10s);
+    const HookStatus status = script.status("h");
+    CHECK(status.oldest == 1h + 10s);
+    CHECK(status.downtime == 0s);
+    CHECK(status.is_failing);
+    CHECK(status.last_why == "attempt 15 failed before the agent restarted");
+    CHECK(status.waiting_reason.ends_with("is due in 90 s"));
+}
+
+TEST_CASE("Scheduler: a long shutdown ages an event, but does not count against the hook") {
+    SchedulerScript script({hook("h")});
+    history::Delivery left = script.delivery("h", 1, Kind::MemberLeave, "self");
+    left.attempts = GENERATE(0U, 1U);
+    left.next_ns = left.attempts == 0 ? 0 : script.wall_ns() + Duration(1s).count();
+    script.pass(48h);
+    script.restore({left});
+    CHECK(script.status("h").oldest == 48h);
+    CHECK(script.status("h").downtime == 48h);
+    CHECK_FALSE(script.status("h").is_failing);
+    script.fails(script.tick().at(0));
+    CHECK(script.status("h").downtime >= 48h - 1s);
+    script.wait_until_due();
+    script.add("h", 2, Kind::MemberJoin, "self");
+    script.succeeds(script.tick().at(0));
+    CHECK(script.status("h").oldest == 0s);
+}
+
 TEST_CASE("Scheduler: bounds the retry delay if the wall clock was set back") {
     SchedulerScript script({hook("h")});
     history::Delivery delivery = script.delivery("h", 7, Kind::MemberJoin, "n1");

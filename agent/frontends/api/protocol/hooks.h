@@ -31,7 +31,7 @@ struct HookInfo {
     std::int64_t last_status = 0;
     Bytes last_why = {};        // empty if no run has failed
     Bytes last_output = {};     // the end of that run's output
-    Bytes waiting_reason = {};  // these two are sentences about a hook on the leader
+    Bytes waiting_reason = {};  // these two are sentences for people
     Bytes last_skipped = {};
 
     Fields fields() {
