@@ -23,6 +23,9 @@ public:
 
     const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
     std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
+    std::map<std::string, std::size_t> removed_hooks() const override {
+        return dispatcher_.removed_hooks();
+    }
     std::string outbox_error() const override { return journal_.last_error(); }
 
     void dead_letters(
@@ -68,7 +71,8 @@ public:
                 mode == election::Mode::Quorum,
                 status.leader.value_or(""),
                 watches_.failing(loop_.now()),
-                dispatcher_.load_error()};
+                dispatcher_.load_error(),
+                removed_hooks()};
     }
 
 private:

@@ -21,8 +21,7 @@ std::string last_error_text(const hooks::HookStatus& hook, const hooks::Spec& sp
 }
 
 api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
-    std::string evidence =
-        format::pluralize(hook.dead, "event", "events") + " failed on every attempt";
+    std::string evidence = format::pluralize(hook.dead, "event was", "events were") + " given up";
     std::string remedy = "list them with muster hooks list --dead " + hook.name;
     if (hook.overtaken > 0) {
         evidence += ", and later events have overtaken " + std::to_string(hook.overtaken);
@@ -241,6 +240,11 @@ void diagnose(const HookFacts& facts, Report& out) {
     check_hooks(facts, out);
     check_unrepaired_losses(facts, out);
     check_serf_handlers(facts, out);
+    for (const auto& [hook, letters] : facts.removed_hooks) {
+        out.notes.push_back(hooks::describe_removed_hook(hook, letters) +
+                            ": restore the hook and replay them, or run `muster hooks remove " +
+                            hook + " --all`");
+    }
     for (const FailingWatch& watch : facts.watches)
         check_watch(watch, out);
 }

@@ -15,7 +15,8 @@ struct HookFacts {
     bool has_voters = false;
     Bytes leader = {};  // empty if none is known
     std::vector<FailingWatch> watches = {};
-    std::string load_error = {};  // see Dispatcher::load_error()
+    std::string load_error = {};                            // see Dispatcher::load_error()
+    std::map<std::string, std::size_t> removed_hooks = {};  // with the number of their dead letters
 };
 
 void diagnose(const HookFacts& facts, Report& out);

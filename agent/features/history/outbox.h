@@ -7,6 +7,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -89,6 +90,11 @@ struct DeadLetter {
 };
 inline constexpr std::size_t max_dead_letters = 1000;  // per hook; the oldest are deleted
 inline constexpr std::size_t max_outputs = 100;        // outputs take most of the space
+
+// The queue of a removed hook becomes dead letters, up to the default size of a queue. All its
+// letters expire unless it returns.
+inline constexpr std::size_t max_letters_from_queue = 10'000;
+inline constexpr std::chrono::days removed_letters_lifetime{30};
 
 // The number of changes that a hook lost to a full queue since it was last notified of a gap.
 struct Overflow {

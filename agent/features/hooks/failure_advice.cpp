@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "agent/features/history/outbox.h"
+#include "agent/platform/format/escape.h"
+
 namespace muster::hooks {
 
 namespace {
@@ -48,6 +51,13 @@ std::string describe_failure(const std::string& why, BytesView excerpt) {
     if (excerpt.empty())
         return why;
     return why + "; its output ends with: " + Bytes(excerpt) + failure_advice(excerpt);
+}
+
+std::string describe_removed_hook(const std::string& hook, std::size_t letters) {
+    return "hook " + hook + " is no longer configured, but has " +
+           format::pluralize(letters, "dead letter", "dead letters") + ", kept for " +
+           std::to_string(history::removed_letters_lifetime.count()) +
+           " days from its removal (see `muster hooks list --dead " + hook + "`)";
 }
 
 }  // namespace muster::hooks

@@ -213,6 +213,9 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
             hooks.back()->queue.set_spec(spec);
         }
     }
+    for (const auto& removed : hooks_)
+        if (removed)
+            abandon_runs(*removed);
     hooks_ = std::move(hooks);
     const bool may_cancel = handlers_share_member_events(specs);
     for (const auto& hook : hooks_) {
@@ -228,6 +231,15 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
             hook->coordinator.emplace(spec, *Filter::compile(spec, self), self);
     }
     std::erase_if(running_, [&](const auto& run) { return !has_hook(run.second.hook); });
+}
+
+void Scheduler::abandon_runs(const HookState& hook) {
+    for (const auto& [run, running] : running_) {
+        if (running.hook != hook.stats.name)
+            continue;
+        for (const std::uint64_t seq : hook.queue.group(running.group).seqs)
+            abandoned_[run].push_back({running.hook, seq, history::DeliveryOutcome::Type::Dropped});
+    }
 }
 
 // Tells the hook's coordinator the time and the conditions.
@@ -701,6 +713,8 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, const Runni
 Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
                                               const RunResult& result) {
     Actions out;
+    if (auto letters = abandoned_.extract(run); letters && result.ok && result.ran)
+        out.outcomes = std::move(letters.mapped());
     const auto found = running_.find(run);
     if (found == running_.end())
         return out;
@@ -841,6 +855,7 @@ void Scheduler::count_query(const std::string& name, const std::optional<RunResu
 }
 
 void Scheduler::requeue(TimePoint now, RunId run) {
+    abandoned_.erase(run);
     const auto entry = running_.extract(run);
     if (entry.empty())
         return;

@@ -118,9 +118,9 @@ public:
     ~Scheduler();
 
     // Replaces the set of hooks. A hook whose name is unchanged keeps its pending deliveries. Those
-    // of removed hooks are discarded. Runs in progress continue. Waiting retries and a paused hook
-    // get an extra attempt at once. `self` is this agent's name.
-    // REQUIRES: the filters compile.
+    // of removed hooks are left to the journal. Runs in progress continue. Waiting retries and a
+    // paused hook get an extra attempt at once. `self` is this agent's name. REQUIRES: the filters
+    // compile.
     void configure(const std::vector<Spec>& specs, const Bytes& self = {});
     // Loads the call logs, and adds the deliveries of the previous run. After a reload, pass none.
     [[nodiscard]] Actions restore(Timestamp timestamp, const Conditions& conditions,
@@ -189,6 +189,7 @@ private:
         TimePoint started;
     };
     HookState* find(const std::string& hook) const;
+    void abandon_runs(const HookState& hook);
     static void skip(HookState& hook, const std::vector<std::uint64_t>& seqs, Timestamp timestamp,
                      Actions& out);
     void update(Timestamp timestamp, HookState& hook) const;
@@ -215,6 +216,8 @@ private:
 
     std::vector<std::unique_ptr<HookState>> hooks_;
     std::map<RunId, Running> running_;
+    // The runs of removed hooks, with the outcomes that drop their dead letters after a success.
+    std::map<RunId, std::vector<history::DeliveryOutcome>> abandoned_;
     RunId last_run_ = 0;
     Conditions conditions_;  // the latest
     TimePoint lacked_view_at_ = TimePoint::min();

@@ -3,6 +3,7 @@ add_library(muster_journal STATIC
     call_log_rows.cpp
     extra_rows.cpp
     high_water_mark.cpp
+    hook_rows.cpp
     job_event_cache.cpp
     journal.cpp
     journal_db.cpp

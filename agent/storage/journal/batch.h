@@ -22,7 +22,7 @@ struct QueuedNote {
     history::Note note;
 };
 
-// The parts are applied in this order: hook pruning, outcomes, changes, the full view, resyncs.
+// The parts are applied in this order: outcomes, hook pruning, changes, the full view, resyncs.
 struct Batch {
     std::vector<history::Change> changes;
     // The agent's current member list. Its differences from the journal's list are recorded as
@@ -38,9 +38,10 @@ struct Batch {
 
     // Each written change gets a delivery for every matching route. Null means no hooks.
     std::shared_ptr<const history::HookRoutes> routes = nullptr;
-    // Deletes the outbox rows of hooks that are not in `routes`. Set after a start or a reload.
+    // Turns the queues of hooks that are not in `routes` into dead letters. Set after a start or a
+    // reload.
     bool prune_hooks = false;
-    // When pruning, the rows of these hooks are deleted even if they are in `routes` again. They
+    // When pruning, these hooks lose their queues even if they are in `routes` again. They
     // still get deliveries for this batch's changes.
     std::set<std::string> removed_hooks = {};
     std::vector<history::DeliveryOutcome> outcomes = {};

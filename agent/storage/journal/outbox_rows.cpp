@@ -143,6 +143,8 @@ private:
         insert_dead_.bind(5, outcome.status).bind(6, outcome.why).bind(7, outcome.output);
         if (!insert_dead_.run())
             return false;
+        // The letters from a removal may exceed the limit. A new one then replaces only one.
+        const std::size_t limit = std::max(history::max_dead_letters, counts.dead);
         counts.dead += changed();
         // Only the latest dead letters keep their output.
         if (!clear_output_.bind(1, outcome.hook)
@@ -151,12 +153,13 @@ private:
                  .run()) {
             return false;
         }
-        return remove(outcome, counts) && trim_dead_letters(outcome, counts);
+        return remove(outcome, counts) && trim_dead_letters(outcome, limit, counts);
     }
 
-    bool trim_dead_letters(const history::DeliveryOutcome& latest, HookCounts& counts) {
+    bool trim_dead_letters(const history::DeliveryOutcome& latest, std::size_t limit,
+                           HookCounts& counts) {
         const std::string& hook = latest.hook;
-        while (counts.dead > history::max_dead_letters) {
+        while (counts.dead > limit) {
             if (!oldest_dead_.bind(1, hook).bind(2, latest.at_ns).step())
                 return false;
             const auto seq = static_cast<std::uint64_t>(oldest_dead_.number(0));
@@ -258,26 +261,28 @@ bool read_hook_counts(Database& db, HookCountMap& hook_counts) {
                         [&](const std::string& hook, auto lost) { hook_counts[hook].lost = lost; });
 }
 
-bool prune_hooks(Database& db, const history::HookRoutes& routes,
-                 const std::set<std::string>& removed, HookCountMap& hook_counts) {
-    bool removed_any = false;
-    for (auto each = hook_counts.begin(); each != hook_counts.end();) {
-        const std::string& hook = each->first;
-        if (history::has_route(routes, hook) && !removed.contains(hook)) {
-            ++each;
-            continue;
-        }
-        for (const char* const sql :
-             {"DELETE FROM deliveries WHERE hook = ?1", "DELETE FROM dead WHERE hook = ?1",
-              "DELETE FROM overflows WHERE hook = ?1"}) {
-            Statement row(db.get(), sql);
-            if (!row.bind(1, hook).run())
-                return false;
-        }
-        removed_any = true;
-        each = hook_counts.erase(each);
-    }
-    return !removed_any || db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
+bool abandon_queue(Database& db, const std::string& hook, std::int64_t wall_ns,
+                   HookCounts& counts) {
+    if (counts.waiting == 0 && counts.lost == 0)
+        return true;
+    // An attempt that has failed has stored the time of its retry.
+    Statement move(db.get(), "INSERT OR REPLACE INTO dead SELECT " DELIVERY_COLUMNS
+                             ", ?2, 0, CASE WHEN attempts > 0 AND next = 0 THEN ?3 ELSE ?4 END, x''"
+                             " FROM deliveries WHERE hook = ?1 ORDER BY seq DESC LIMIT ?5");
+    move.bind(1, hook).bind(2, wall_ns).bind(5, history::max_letters_from_queue);
+    move.bind(3, "the hook was removed during this run, which may have succeeded");
+    if (!move.bind(4, "the hook was removed").run())
+        return false;
+    counts = {.dead = counts.dead + static_cast<std::size_t>(sqlite3_changes64(db.get()))};
+    return Statement(db.get(), "DELETE FROM deliveries WHERE hook = ?1").bind(1, hook).run() &&
+           Statement(db.get(), "DELETE FROM overflows WHERE hook = ?1").bind(1, hook).run() &&
+           db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
+}
+
+bool delete_letters(Database& db, const std::string& hook, HookCounts& counts) {
+    counts.dead = 0;
+    return Statement(db.get(), "DELETE FROM dead WHERE hook = ?1").bind(1, hook).run() &&
+           db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
 }
 
 bool apply_outcomes(Database& db, const std::vector<history::DeliveryOutcome>& outcomes,

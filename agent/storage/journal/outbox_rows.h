@@ -10,7 +10,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -29,9 +28,10 @@ using HookCountMap = std::map<std::string, HookCounts, std::less<>>;  // by hook
 
 bool read_hook_counts(store::Database& db, HookCountMap& hook_counts);
 
-// Deletes the outbox rows of every hook that is not in `routes` or is in `removed`.
-bool prune_hooks(store::Database& db, const history::HookRoutes& routes,
-                 const std::set<std::string>& removed, HookCountMap& hook_counts);
+// Turns the deliveries of a removed hook into dead letters, and forgets its lost events.
+bool abandon_queue(store::Database& db, const std::string& hook, std::int64_t wall_ns,
+                   HookCounts& counts);
+bool delete_letters(store::Database& db, const std::string& hook, HookCounts& counts);
 
 // Applies `outcomes`. Replays and repeats are added to `put`. `routes` may be null.
 bool apply_outcomes(store::Database& db, const std::vector<history::DeliveryOutcome>& outcomes,

@@ -20,6 +20,7 @@ public:
     std::vector<hooks::HookStatus> statuses;
     Result<std::vector<history::DeadLetter>> letters = std::vector<history::DeadLetter>{};
     Result<hooks::HookTest> tested = hooks::HookTest{};
+    std::map<std::string, std::size_t> removed;
     std::string outbox_failure;
     Result<ReloadReply> reloaded = ReloadReply{};
     std::vector<ConfigEntry> entries;
@@ -29,6 +30,7 @@ public:
 
     const std::vector<hooks::Spec>& hook_specs() const override;
     std::vector<hooks::HookStatus> hook_status() const override;
+    std::map<std::string, std::size_t> removed_hooks() const override { return removed; }
     std::string outbox_error() const override;
     Result<api::WatchReportReply> record_watch_report(std::optional<std::uint32_t> /*user*/,
                                                       const api::WatchReport& /*report*/) override {

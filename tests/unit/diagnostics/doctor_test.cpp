@@ -504,9 +504,9 @@ TEST_CASE("diagnose: reports a hook that is stopped, has dead letters or missed 
     }
     SECTION("dead letters") {
         bad.dead = 1;
-        CHECK(only(facts).evidence == "1 event failed on every attempt; last error: exit status 3");
+        CHECK(only(facts).evidence == "1 event was given up; last error: exit status 3");
         bad.last_why.clear();  // the agent was restarted since
-        CHECK(only(facts).evidence == "1 event failed on every attempt");
+        CHECK(only(facts).evidence == "1 event was given up");
     }
     SECTION("missed events") {
         bad.unreported = 9;

@@ -531,7 +531,7 @@ TEST_CASE("Dispatcher: a hook's background process can keep writing output") {
     });
 }
 
-TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
+TEST_CASE("Dispatcher: a reload reruns nothing, and stops running removed hooks") {
     const TempDir directory;
     const std::string out = directory.path + "/out";
     const Spec stays = shell_hook("stays", "user", "echo stays >> " + out);
@@ -541,7 +541,8 @@ TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
     const std::vector<Spec> specs{shell_hook("new", "user", "echo new >> " + out), stays};
     CHECK(world.dispatcher->describe_changes(specs) ==
           std::vector<std::string>{"hook \"new\" added",
-                                   "hook \"goes\" removed with 1 queued event and 0 dead letters"});
+                                   "hook \"goes\" removed with 1 queued event and 0 dead letters "
+                                   "(see `muster hooks list --dead goes`)"});
     CHECK(world.dispatcher->describe_changes({shell_hook("goes", "user", "exit 1")}) ==
           std::vector<std::string>{"hook \"stays\" removed"});
     REQUIRE(world.dispatcher->configure(specs));
@@ -551,6 +552,45 @@ TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
     world.publish(fired("two"));
     world.until([&] { return world.status(0).done == 1 && world.status(1).done == 2; });
     CHECK(lines_of(out).size() == 3);
+}
+
+TEST_CASE("Dispatcher: a run that outlasts its hook leaves a dead letter only if it fails") {
+    const bool succeeds = GENERATE(false, true);
+    const TempDir directory;
+    const std::string out = directory.path + "/out";
+    const Spec spec =
+        shell_hook("h", "user",
+                   "echo run >> " + out + "; until [ -e " + out + ".go ]; do sleep 0.01; done; " +
+                       (succeeds ? "true" : "false"));
+    HookWorld world(directory.path, {spec});
+    world.publish(fired("running"));
+    world.publish(fired("queued"));
+    world.until([&] { return world.status().waiting == 2 && !lines_of(out).empty(); });
+    REQUIRE(world.dispatcher->configure({}));
+    CHECK(world.dispatcher->removed_hooks().at("h") == 2);
+    CHECK(world.dead().size() == 2);
+    CHECK_THAT(world.notes.back(), Catch::Contains("hook h is no longer configured, but has 2"));
+
+    REQUIRE(world.dispatcher->configure({spec}));
+    CHECK(world.dispatcher->removed_hooks().empty());
+    std::ofstream(out + ".go") << "go";
+    world.rest();
+    CHECK(world.dead().size() == (succeeds ? 1 : 2));
+    CHECK(lines_of(out).size() == 1);
+}
+
+TEST_CASE("Dispatcher: the letters of a removed hook expire without any further event") {
+    const TempDir directory;
+    HookWorld world(directory.path, {shell_hook("h", "user", "exit 1")});
+    world.publish(fired("one"));
+    world.until([&] { return world.status().failed == 1; });
+    REQUIRE(world.dispatcher->configure({}));
+    world.until([&] { return world.journaling->is_idle(); });
+    world.pass(history::removed_letters_lifetime - 2h);
+    world.until([&] { return world.journaling->is_idle(); });
+    CHECK(world.dispatcher->removed_hooks().size() == 1);
+    world.pass(3h);
+    world.until([&] { return world.dispatcher->removed_hooks().empty(); });
 }
 
 TEST_CASE("Dispatcher: skips queued events that no longer match after a reload") {

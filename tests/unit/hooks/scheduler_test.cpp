@@ -509,8 +509,8 @@ TEST_CASE("Scheduler: a reload reruns nothing") {
     changed.timeout = 5s;
     script.configure({hook("new"), changed});
     CHECK(script.tick().empty());
-    script.succeeds("goes: 1");
-    CHECK(script.outcomes().empty());
+    script.succeeds("goes: 1");  // this drops its dead letter
+    CHECK(script.outcomes() == std::vector<std::string>{"goes 1 done"});
     script.succeeds("stays: 1");
     CHECK(script.outcomes() == std::vector<std::string>{"stays 1 done"});
     CHECK(script.tick() == std::vector<std::string>{"stays: 2"});

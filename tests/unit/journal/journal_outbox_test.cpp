@@ -167,7 +167,7 @@ TEST_CASE("Journal: writes outcomes even without new changes") {
     CHECK(hooks.writes == writes);
 }
 
-TEST_CASE("Journal: discards a removed hook's deliveries immediately") {
+TEST_CASE("Journal: ends a removed hook's deliveries immediately") {
     Hooks hooks("");
     hooks.journaling->set_routes(routes({"a", "b"}));
     hooks.record(event("x"));

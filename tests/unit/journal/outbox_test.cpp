@@ -275,7 +275,7 @@ TEST_CASE("Outbox: keeps a pruned change while a delivery refers to it") {
     CHECK(numbers(there(journal.db->changes(some))) == std::vector<std::uint64_t>{1000});
 }
 
-TEST_CASE("Outbox: removing a hook deletes its deliveries and retained changes") {
+TEST_CASE("Outbox: a removed hook's letters keep their changes until they expire") {
     TestJournal journal(GENERATE(false, true),
                         {.keep = std::chrono::nanoseconds(100), .max_size = 64ULL << 20U});
     const auto before =
@@ -292,9 +292,60 @@ TEST_CASE("Outbox: removing a hook deletes its deliveries and retained changes")
     append(*journal.db, now);
     journal.restart();
     CHECK(waiting(*journal.db) == Words{"stays:1:0", "stays:1003:0", "stays:1004:0"});
-    CHECK(dead(*journal.db).empty());
+    CHECK(dead(*journal.db) == Words{"died:1:0", "waits:1:0", "waits:2:0"});
     CHECK(there(journal.db->overflows()).empty());
+    CHECK(there(journal.db->changes({1, 2})).size() == 2);
+
+    // A start or a reload does not begin the time again.
+    now.changes.clear();
+    now.wall_ns = Duration(history::removed_letters_lifetime).count() - 1;
+    append(*journal.db, now);
+    CHECK(dead(*journal.db).size() == 3);
+    now.wall_ns += 2;
+    now.prune_hooks = false;
+    append(*journal.db, now);
+    CHECK(dead(*journal.db).empty());
+    CHECK(journal.db->dead_letters().empty());
     CHECK(numbers(there(journal.db->changes({1, 2}))) == std::vector<std::uint64_t>{1});
+}
+
+TEST_CASE("Outbox: the letters of a hook that returns neither run nor expire") {
+    TestJournal journal(GENERATE(false, true));
+    Batch with = batch(routes({all_to("h")}), {event("done"), event("running"), event("queued")});
+    append(*journal.db, with);
+    Batch without = batch(routes({}), {});
+    without.prune_hooks = with.prune_hooks = true;
+    without.outcomes = {outcome("h", 1, What::Done),
+                        {.hook = "h", .seq = 2, .type = What::Retry, .attempts = 1}};
+    append(*journal.db, without);
+    const std::vector<history::DeadLetter> letters = there(journal.db->dead("h"));
+    REQUIRE(words(letters) == Words{"h:2:1", "h:3:0"});
+    CHECK_THAT(letters[0].why, Catch::Contains("may have succeeded"));
+    CHECK(letters[1].why == "the hook was removed");
+
+    with.changes.clear();
+    CHECK(append(*journal.db, with).deliveries.empty());
+    journal.restart();
+    with.wall_ns = without.wall_ns = 2 * Duration(history::removed_letters_lifetime).count();
+    append(*journal.db, with);
+    CHECK(waiting(*journal.db).empty());
+    append(*journal.db, without);  // the time begins again
+    CHECK(dead(*journal.db).size() == 2);
+}
+
+TEST_CASE("Outbox: a long queue outlasts its hook, and the hook's next dead letter") {
+    TestJournal journal(false);
+    constexpr std::size_t count = history::max_letters_from_queue;
+    const auto to = routes({all_to("h")});
+    append(*journal.db, batch(to, std::vector<Change>(count + 1, event("x"))));
+    Batch without = batch(routes({}), {});
+    without.prune_hooks = true;
+    append(*journal.db, without);
+    CHECK(dead(*journal.db).front() == "h:2:0");
+    append(*journal.db, batch(to, {event("y")}));
+    append(*journal.db, concluding({outcome("h", count + 2, What::Dead)}));
+    CHECK(dead(*journal.db).size() == count);
+    CHECK(journal.db->dead_letters().at("h") == count);
 }
 
 TEST_CASE("Outbox: appends a large burst in one batch") {

@@ -22,6 +22,7 @@
 #include "agent/features/hooks/invocation.h"
 #include "agent/features/hooks/open_query.h"
 #include "agent/features/hooks/runner/overtaken_letters.h"
+#include "agent/features/hooks/runner/removed_letters.h"
 #include "agent/features/hooks/scheduler.h"
 #include "agent/features/hooks/spec.h"
 #include "agent/platform/os/clock.h"
@@ -58,7 +59,7 @@ public:
     // once, after the journal is open.
     Result<void> open(const std::vector<Spec>& specs);
     // Replaces the set of hooks. Nothing is run again, and the pending deliveries of removed hooks
-    // are discarded. If a regex is invalid, returns an error and changes nothing.
+    // become dead letters. If a regex is invalid, returns an error and changes nothing.
     Result<void> configure(const std::vector<Spec>& specs);
     // Returns each hook's filter, or the error that configure() would return. Changes nothing.
     Result<std::vector<Filter>> compile_filters(const std::vector<Spec>& specs) const;
@@ -89,6 +90,8 @@ public:
 
     // ---- operator commands ----
     std::vector<HookStatus> status() const;
+    // Returns the number of dead letters of each hook that has any, and is no longer configured.
+    std::map<std::string, std::size_t> removed_hooks() const { return removed_.counts(specs_); }
     const std::vector<Spec>& specs() const { return specs_; }
     // Returns why the pending deliveries cannot be loaded, or an empty string. No hook runs for an
     // event until they are.
@@ -139,6 +142,7 @@ private:
     const Dependencies deps_;
     Scheduler scheduler_;
     OvertakenLetters overtaken_{journal_};
+    RemovedLetters removed_{journal_, deps_.log};
     DownRepeats repeats_;
     TimePoint repeats_due_ = never;
     TimePoint next_survey_ = TimePoint::min();  // not a deadline: probes cause enough ticks

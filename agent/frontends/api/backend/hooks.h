@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,8 @@ public:
     // Both return one entry for each configured hook, in the same order.
     virtual const std::vector<hooks::Spec>& hook_specs() const = 0;
     virtual std::vector<hooks::HookStatus> hook_status() const = 0;
+    // Returns the number of dead letters of each hook that has any, and is no longer configured.
+    virtual std::map<std::string, std::size_t> removed_hooks() const = 0;
     // Reads the dead letters of one hook, or of all hooks if `hook` is empty.
     virtual void dead_letters(
         const std::string& hook,

@@ -53,6 +53,8 @@ void list_hooks(HookBackend& backend, NoBody, const Call<HooksReply>& call) {
     HooksReply reply;
     for (std::size_t i = 0; i < std::min(specs.size(), statuses.size()); ++i)
         reply.hooks.push_back(hook_info(specs[i], statuses[i]));
+    for (const auto& [name, letters] : backend.removed_hooks())
+        reply.removed.push_back({name, letters});
     if (!call.caller().may_write())
         for (HookInfo& hook : reply.hooks)
             hook.run = format::hide_arguments(std::move(hook.run));
@@ -66,6 +68,11 @@ bool require_hook(const HookBackend& backend, const Bytes& name, const UntypedCa
             return true;
     call.fail(unknown_hook_error(name));
     return false;
+}
+
+// The same, but also accepts a removed hook that has dead letters.
+bool require_letters(const HookBackend& backend, const Bytes& name, const UntypedCall& call) {
+    return backend.removed_hooks().contains(name) || require_hook(backend, name, call);
 }
 
 // `letters` is sorted by change. Several hooks can have a letter for one change, and those stay on
@@ -93,7 +100,7 @@ DeadLettersReply letters_page(const std::vector<history::DeadLetter>& letters,
 
 void list_dead_letters(HookBackend& backend, const DeadLettersRequest& request,
                        const Call<DeadLettersReply>& call) {
-    if (!request.hook.empty() && !require_hook(backend, request.hook, call))
+    if (!request.hook.empty() && !require_letters(backend, request.hook, call))
         return;
     backend.dead_letters(request.hook, call.then([call, request](const DeadLetters& letters) {
         letters ? call.reply(letters_page(*letters, request)) : call.fail(letters.error());
@@ -106,8 +113,13 @@ enum class LetterAction : std::uint8_t { Replay, Drop };
 template <LetterAction Action>
 void change_letters(HookBackend& backend, const ChangeLettersRequest& request,
                     const Call<ChangeLettersReply>& call) {
-    if (!require_hook(backend, request.hook, call))
+    if (!require_letters(backend, request.hook, call))
         return;
+    if (Action == LetterAction::Replay && backend.removed_hooks().contains(request.hook)) {
+        return call.fail("hook " + request.hook +
+                         " is no longer configured: restore it under that name and run `muster "
+                         "reload` before you replay its dead letters");
+    }
     backend.dead_letters(
         request.hook, call.then([&backend, call, request](const DeadLetters& letters) {
             if (const auto error = letters ? backend.outbox_error() : letters.error().text;

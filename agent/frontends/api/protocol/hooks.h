@@ -63,10 +63,19 @@ struct HookInfo {
     }
 };
 
+// A hook that is no longer configured, but has dead letters.
+struct RemovedHookInfo {
+    Bytes name = {};
+    std::uint64_t dead = 0;
+
+    Fields fields() { return {{"Name", name}, {"Dead", dead}}; }
+};
+
 struct HooksReply {
     std::vector<HookInfo> hooks = {};
+    std::vector<RemovedHookInfo> removed = {};
 
-    Fields fields() { return {{"Hooks", hooks}}; }
+    Fields fields() { return {{"Hooks", hooks}, {"Removed", removed, Field::OmitIfEmpty}}; }
 };
 
 // A page can exceed this, because the dead letters of one change are never split.
