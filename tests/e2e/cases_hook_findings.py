@@ -14,22 +14,30 @@ def doctor_with(agent, text, *flags):
 
 @case(budget=120, needs="muster")
 def a_host_that_lacks_a_hook_on_the_leader_is_named_before_any_event(run):
-    pager = hook("page", "member-failed", shell=":", only="leader")
+    pager = hook("page", "user:page", shell=":", only="leader")
     cluster = run.cluster()
     first = cluster.add("muster", "b", config=pager).start()
     standby = cluster.add("muster", "c", config="").start(first)
-    done = doctor_with(standby, "note from b: hook page runs nowhere if a host without it leads", "--all")
+    done = doctor_with(standby, "note from b: hook page is missing on c", "--all")
     check("copy the hook to c," in done.stdout and "lacks it" not in done.stdout, done.stdout)
 
     leader = cluster.add("muster", "a", config="").start(first)
-    done = doctor_with(first, "hook page runs nowhere, because the leader a lacks it")
+    done = doctor_with(first, "hook page is missing on a, c")
+    check("nowhere" not in done.stdout + first.log(), "no alarm while the standby runs the hook")
+    wait_until(lambda: "hook page is missing on a:" in first.log(), 10, "the warning")
+
+    def configure(agent, text):
+        Path(agent.config).write_text(text)
+        check_equal(agent.cli("reload").returncode, 0, "the reload")
+
+    configure(leader, pager)
+    configure(leader, "")
+    first.json("event", "page")
+    done = doctor_with(first, "hook page may run nowhere, because the leader a lacks it")
     check_equal(done.returncode, 4, "the exit code")
-    wait_until(lambda: "hook page is missing on a" in first.log(), 10, "the warning")
 
     for agent in (leader, standby):
-        with open(agent.config, "a") as file:
-            file.write(pager)
-        check_equal(agent.cli("reload").returncode, 0, "the reload")
+        configure(agent, pager)
     wait_until(lambda: "hook page" not in first.cli("doctor", "--all").stdout, 30, "the end of the finding")
 
 

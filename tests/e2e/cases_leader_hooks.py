@@ -46,6 +46,39 @@ def a_call_that_a_stopping_leader_finishes_is_not_repeated(run):
     check(re.fullmatch("a [0-9a-f]{16}", "\n".join(lines())), lines())
 
 
+@case(budget=120, needs="muster")
+def a_standby_runs_a_hook_that_the_leader_has_never_had_but_not_one_that_it_has_removed(run):
+    file = pathlib.Path(run.directory, "calls")
+    file.touch()
+    config = hook("shared", "user:deploy", shell=f"echo $MUSTER_SELF >>{file}", only="leader")
+    cluster = run.cluster()
+    leader, standby = (cluster.add("muster", name, data=True, profile="lan", config=text)
+                       for name, text in (("a", ""), ("b", config)))
+    form_enrolled([leader, standby])
+    without_hook = pathlib.Path(leader.config).read_text()
+
+    def deploy():
+        def finished():
+            status = standby.json("hooks", "status")
+            return status["done"] + status["skipped"]
+        before = finished()
+        call(standby, "event", Name="deploy")
+        wait_until(lambda: finished() > before, 40, "the standby's decision")
+
+    deploy()
+    pathlib.Path(leader.config).write_text(without_hook + config)
+    leader.json("reload")
+    deploy()
+    pathlib.Path(leader.config).write_text(without_hook)
+    leader.json("reload")
+    leader.process.send_signal(signal.SIGUSR1)
+    leader.wait_ended(20)
+    leader.start()
+    check_equal(leader.cli("wait", "--members=2", "--timeout=20s").returncode, 0, "the leader's return")
+    deploy()
+    check_equal(file.read_text().split(), ["b", "a"], "the calls")
+
+
 class Forwarder(socketserver.TCPServer):
     """Accepts each connection and closes it, as a port forwarder does when its target is gone."""
     allow_reuse_address = True

@@ -64,7 +64,8 @@ muster_test(life_sim_tests life/boot_test.cpp life/event_audit.cpp life/fleet.cp
     life/search_test.cpp LIBS muster_sim_vocabulary)
 # Hooks through the same kinds of faults, judged by the calls that arrive.
 muster_test(hook_sim_tests life/fleet.cpp hooks/hook_agents.cpp hooks/receiver.cpp hooks/hook_storm_test.cpp
-    hooks/move_storm_test.cpp hooks/quorum_hook_test.cpp hooks/split_storm_test.cpp hooks/start_hook_test.cpp
+    hooks/move_storm_test.cpp hooks/quorum_hook_test.cpp hooks/rollout_test.cpp
+    hooks/split_storm_test.cpp hooks/start_hook_test.cpp
     LIBS muster_sim_vocabulary muster_hook_driver muster_journal
     APART hook_storm_test move_storm_test split_storm_test)
 if(TARGET hook_sim_tests AND NOT MUSTER_SANITIZE)

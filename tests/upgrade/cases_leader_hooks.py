@@ -68,3 +68,29 @@ def a_leader_hook_loses_no_event_when_a_leader_of_a_release_dies(run: Run, previ
 @case_for_each_release(budget=240)
 def a_leader_hook_loses_no_event_when_a_standby_of_a_release_takes_over(run: Run, previous: Programs) -> None:
     check_takeover(run, TODAY, previous)
+
+
+@case_for_each_release(budget=240)
+def standbys_of_a_release_run_a_hook_once_that_a_new_leader_lacks(run: Run, previous: Programs) -> None:
+    cluster = run.cluster()
+    calls = Path(cluster.directory, "calls")
+    calls.touch()
+    config = hook("old", "user:page", shell='echo "$MUSTER_HOOK $(cat)" >>calls', only="leader")
+    agents = [use(cluster.add("muster", "a", data=True, profile="lan", config=""), TODAY),
+              *(use(cluster.add("muster", name, data=True, profile="lan", config=config), previous) for name in "bc")]
+    form_enrolled(agents)
+
+    def page(payload: str) -> None:
+        def finished() -> list[int]:
+            return [sum(map(agent.json("hooks", "status").get, ("done", "skipped"))) for agent in agents[1:]]
+        wanted = [count + 1 for count in finished()]
+        succeeds(agents[0], "event", "page", payload)
+        wait_until(lambda: finished() == wanted, TIMEOUT, "the standbys' decisions", every=0.25)
+
+    page("1")
+    for payload, agent in zip("23", agents[1:]):
+        Path(agent.config).write_text(Path(agent.config).read_text().replace('"old"', '"new"'))
+        succeeds(agent, "reload")
+        page(payload)
+    # A release does not say whether it has had a hook, so each name holds back the other.
+    check_equal(calls.read_text().splitlines(), ["old 1", "new 3"], "the calls")

@@ -163,13 +163,14 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
         const std::string remedy =
             "copy the hook to " + hosts +
             ", in place of any copy with a former name, and run muster reload there";
-        if (is_in(facts.leader, hook.missing_on)) {
-            out.add({"hook " + hook.name + " runs nowhere, because the leader " +
+        if (hook.is_withheld && is_in(facts.leader, hook.missing_on)) {
+            out.add({"hook " + hook.name + " may run nowhere, because the leader " +
                          format::printable(facts.leader) + " lacks it",
-                     R"(it has only = "leader", so the other hosts skip its events)", remedy});
+                     "this host skips its events, because it is not a standby, a host may have "
+                     "removed the hook, or the leader may have it under another name",
+                     remedy});
         } else {
-            out.notes.push_back("hook " + hook.name +
-                                " runs nowhere if a host without it leads: " + remedy);
+            out.notes.push_back("hook " + hook.name + " is missing on " + hosts + ": " + remedy);
         }
     }
 }

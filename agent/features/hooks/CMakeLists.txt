@@ -17,6 +17,7 @@ add_library(muster_hooks STATIC
     leader/messages.cpp
     leader/observation.cpp
     leader/survey.cpp
+    leader/vacancy.cpp
     net_change.cpp
     open_query.cpp
     scheduler.cpp

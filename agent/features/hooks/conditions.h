@@ -45,7 +45,9 @@ struct Conditions {
     bool awaits_address = false;     // its host has no address yet
     bool is_leaving = false;
     bool journal_fails = false;
-    Line line = {};
+    Line line = {};  // empty unless this agent has a hook with standbys
+    // Returns the line in any case, which takes time. Call it only during the present input.
+    std::function<Line()> find_line = [] { return Line(); };
     Duration uptime{};  // how long this agent has been a member
 };
 

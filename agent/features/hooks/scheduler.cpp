@@ -10,6 +10,7 @@
 #include "agent/features/hooks/failure_advice.h"
 #include "agent/features/hooks/leader/coordinator.h"
 #include "agent/features/hooks/leader/survey.h"
+#include "agent/features/hooks/name.h"
 #include "agent/platform/format/escape.h"
 #include "swim/base/assert.h"
 
@@ -41,9 +42,13 @@ std::string dead_letter_text(std::uint64_t seq, unsigned attempts) {
 Notice missing_hook_warning(const std::string& hook, const Bytes& host) {
     return {Notice::Level::Warning,
             "hook " + hook + " is missing on " + format::printable(host) +
-                ", so it runs nowhere while that host leads: copy the hook to it, and run `muster "
-                "reload` there",
+                ": copy the hook to it, and run `muster reload` there",
             hook + ":missing:" + host};
+}
+
+// Returns true if the two hooks make their calls for the same events.
+bool selects_the_same(const Spec& a, const Spec& b) {
+    return a.on == b.on && a.member == b.member && a.tags == b.tags && a.whose == b.whose;
 }
 
 // Returns whether all Serf handlers for member events handle the same ones. If not, one handler may
@@ -196,6 +201,7 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
     self_ = self;
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {
+        known_hooks_.insert(spec.name);
         const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
             return each && each->queue.spec().name == spec.name;
         });
@@ -213,22 +219,26 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
             hooks.back()->queue.set_spec(spec);
         }
     }
-    for (const auto& removed : hooks_)
-        if (removed)
-            abandon_runs(*removed);
-    hooks_ = std::move(hooks);
+    std::vector<std::unique_ptr<HookState>> removed = std::exchange(hooks_, std::move(hooks));
+    std::erase(removed, nullptr);
+    for (const auto& hook : removed)
+        abandon_runs(*hook);
     const bool may_cancel = handlers_share_member_events(specs);
     for (const auto& hook : hooks_) {
         hook->queue.set_may_cancel(may_cancel);
         const Spec& spec = hook->queue.spec();
         if (!needs_large_side(spec.only))
             hook->unjudged.clear();
-        if (!has_standbys(spec))
+        if (!has_standbys(spec)) {
             hook->coordinator.reset();
-        else if (hook->coordinator)
+        } else if (hook->coordinator) {
             hook->coordinator->configure(spec, *Filter::compile(spec, self));
-        else
+        } else {
             hook->coordinator.emplace(spec, *Filter::compile(spec, self), self);
+            for (const auto& former : removed)
+                if (former->coordinator && selects_the_same(former->queue.spec(), spec))
+                    hook->coordinator->inherit(*former->coordinator);
+        }
     }
     std::erase_if(running_, [&](const auto& run) { return !has_hook(run.second.hook); });
 }
@@ -798,7 +808,8 @@ Bytes Scheduler::answer(Timestamp timestamp, const Conditions& conditions, const
     update_all(timestamp, conditions);
     if (question.starts_with(progress_question)) {
         const std::string name(question.substr(progress_question.size()));
-        return encode(progress(timestamp.monotonic, name, uptime, is_behind));
+        return encode(has_hook(name) ? progress(timestamp.monotonic, name, uptime, is_behind)
+                                     : progress_without_hook(timestamp.monotonic, from, name, out));
     }
     const std::optional<LogMessage> message = decode_log_message(question);
     HookState* const hook = message ? find(message->hook) : nullptr;
@@ -813,8 +824,7 @@ Bytes Scheduler::answer(Timestamp timestamp, const Conditions& conditions, const
 Progress Scheduler::progress(TimePoint now, const std::string& name, Duration uptime,
                              bool is_behind) const {
     const HookState* const hook = find(name);
-    if (hook == nullptr)
-        return presumed_progress;
+    MUSTER_ASSERT(hook != nullptr);
     if (is_stopping() || conditions_.journal_fails || hook->stats.unreported > 0 ||
         hook->cannot_start || hook->breaker.state(now) != CircuitBreaker::State::Closed) {
         return {};
@@ -822,11 +832,29 @@ Progress Scheduler::progress(TimePoint now, const std::string& name, Duration up
     return {uptime, is_behind ? uptime : now - hook->queue.oldest().value_or(now)};
 }
 
+// A host that has removed the hook may have made calls that no other host knows of.
+Progress Scheduler::progress_without_hook(TimePoint now, const Bytes& from, const std::string& name,
+                                          Actions& out) {
+    if (known_hooks_.contains(name) || !is_valid_name(name))
+        return presumed_progress;
+    if (!conditions_.is_leader)
+        return undecided_progress;
+    std::vector<std::string> own_hooks;
+    for (const auto& hook : hooks_)
+        if (hook->coordinator)
+            own_hooks.push_back(hook->stats.name);
+    return vacancies_.answer(now, conditions_.find_line(), from, name, own_hooks, out.questions);
+}
+
 Scheduler::Actions Scheduler::on_reply(Timestamp timestamp, const Conditions& conditions,
                                        const Question& question, const std::optional<Bytes>& body) {
     Actions out;
     update_all(timestamp, conditions);
-    if (HookState* const hook = find(question.hook); hook != nullptr && hook->coordinator) {
+    if (question.id == Vacancies::question_id) {
+        vacancies_.on_reply(timestamp.monotonic, question, body);
+    } else if (HookState* const hook = find(question.hook); hook != nullptr && hook->coordinator) {
+        if (body && question.body.starts_with(progress_question))
+            hook->survey.note_progress(question.member, *body);
         if (body && !question.body.starts_with(progress_question) &&
             !hook->survey.is_overtaken(question) &&
             hook->survey.note(timestamp.monotonic, question.member, *body != no_such_hook)) {
@@ -927,6 +955,7 @@ std::vector<HookStatus> Scheduler::status(TimePoint now) const {
         if (hook->coordinator) {
             one.waiting_reason = one.waiting > 0 ? hook->coordinator->waiting_reason() : "";
             one.missing_on = hook->survey.hosts_without_hook();
+            one.is_withheld = hook->survey.is_withheld();
             one.last_skipped = hook->coordinator->last_skipped();
         }
         if (const TimePoint due = hook->queue.next_deadline();

@@ -26,6 +26,7 @@
 #include "agent/features/hooks/circuit_breaker.h"
 #include "agent/features/hooks/conditions.h"
 #include "agent/features/hooks/leader/messages.h"
+#include "agent/features/hooks/leader/vacancy.h"
 #include "agent/features/hooks/spec.h"
 #include "agent/features/hooks/split_guard.h"
 #include "swim/base/notice.h"
@@ -86,6 +87,7 @@ struct HookStatus {
     bool is_failing = false;             // the last run for an event did not deliver it
     // The part of `oldest` that is not the hook's fault, because the agent may have been down.
     Duration downtime{};
+    bool is_withheld = false;  // see Survey::is_withheld()
 };
 
 class Scheduler {
@@ -122,6 +124,10 @@ public:
     // paused hook get an extra attempt at once. `self` is this agent's name. REQUIRES: the filters
     // compile.
     void configure(const std::vector<Spec>& specs, const Bytes& self = {});
+    // Takes the names of the hooks that this agent had in its earlier runs.
+    void remember_hooks(const std::set<std::string>& names) {
+        known_hooks_.insert(names.begin(), names.end());
+    }
     // Loads the call logs, and adds the deliveries of the previous run. After a reload, pass none.
     [[nodiscard]] Actions restore(Timestamp timestamp, const Conditions& conditions,
                                   const history::CallHistory& history,
@@ -197,6 +203,8 @@ private:
     static void collect(Timestamp timestamp, HookState& hook, Actions& out);
     Progress progress(TimePoint now, const std::string& name, Duration uptime,
                       bool is_behind) const;
+    Progress progress_without_hook(TimePoint now, const Bytes& from, const std::string& name,
+                                   Actions& out);
     void end_run(Timestamp timestamp, HookState& hook, const Running& run, const RunResult& result,
                  Actions& out);
     void handle_failure(Timestamp timestamp, HookState& hook, const Running& run,
@@ -222,6 +230,8 @@ private:
     Conditions conditions_;  // the latest
     TimePoint lacked_view_at_ = TimePoint::min();
     SplitGuard guard_;
+    std::set<std::string> known_hooks_;  // all that this agent has or has had
+    Vacancies vacancies_;
     Bytes self_;
     TimePoint exit_at_ = never;  // when a stopping agent kills its hooks
     Random random_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "agent/storage/journal/call_log_rows.h"
 #include "swim/base/time.h"
 
 namespace muster::journal {
@@ -24,6 +25,8 @@ bool record_hooks(Database& db, const Batch& batch, const HookCountMap& hook_cou
     for (const auto& [hook, counts] : hook_counts)
         if (has_rows(counts))
             names.insert(hook);
+    if (!read_logged_hooks(db, names))
+        return false;
     if (const auto exists = has_table(db, "hooks"); names.empty() && exists != true)
         return exists.has_value();
     if (!db.run("CREATE TABLE IF NOT EXISTS hooks (hook BLOB PRIMARY KEY, removed INTEGER)"
@@ -83,6 +86,18 @@ bool update_hooks(Database& db, const Batch& batch, HookCountMap& hook_counts) {
         std::erase_if(hook_counts, [](const auto& each) { return !has_rows(each.second); });
     }
     return expire_letters(db, batch, hook_counts);
+}
+
+bool read_hook_names(Database& db, std::set<std::string>& out) {
+    // The table lacks the hooks of a run that has not written it.
+    if (!read_logged_hooks(db, out))
+        return false;
+    if (const auto exists = has_table(db, "hooks"); exists != true)
+        return exists.has_value();
+    Statement row(db.get(), "SELECT hook FROM hooks");
+    while (row.step())
+        out.emplace(row.bytes(0));
+    return !row.failed();
 }
 
 }  // namespace muster::journal

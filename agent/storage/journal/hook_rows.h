@@ -19,4 +19,7 @@ inline constexpr std::int64_t max_removed_hooks = 1024;
 // letters. In any case, deletes the letters that have expired.
 bool update_hooks(store::Database& db, const Batch& batch, HookCountMap& hook_counts);
 
+// Adds the name of every hook that this journal has known.
+bool read_hook_names(store::Database& db, std::set<std::string>& out);
+
 }  // namespace muster::journal

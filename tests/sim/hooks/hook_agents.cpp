@@ -51,7 +51,7 @@ hooks::Conditions HookAgents::conditions(HostId host) const {
     const TimePoint now = sim_.local_time(host);
     hooks::Conditions current =
         hooks::conditions_of(sim_.node(host), now, now - run(host).started,
-                             sim_.config(host).election->config.candidate, specs_);
+                             sim_.config(host).election->config.candidate, specs_of(host));
     current.lacks_member_news = sim_.node(host).awaits_members() || !run(host).unreached.empty();
     current.journal_fails = agents_.at(host)->is_disk_full;
     return current;
@@ -59,12 +59,26 @@ hooks::Conditions HookAgents::conditions(HostId host) const {
 
 void HookAgents::configure(const std::vector<hooks::Spec>& specs) {
     specs_ = specs;
+    own_specs_.clear();
     for (const auto& [host, agent] : agents_) {
         if (sim_.running(host)) {
             load(host, /*is_reload=*/true);
             step(host);
         }
     }
+}
+
+void HookAgents::configure(HostId host, const std::vector<hooks::Spec>& specs) {
+    own_specs_[host] = specs;
+    if (agents_.contains(host) && sim_.running(host)) {
+        load(host, /*is_reload=*/true);
+        step(host);
+    }
+}
+
+const std::vector<hooks::Spec>& HookAgents::specs_of(HostId host) const {
+    const auto own = own_specs_.find(host);
+    return own == own_specs_.end() ? specs_ : own->second;
 }
 
 std::size_t HookAgents::replay_dead_letters(HostId host) {
@@ -109,12 +123,13 @@ void HookAgents::start(HostId host) {
     agent.run = std::make_unique<Run>(sim_.run_id(host), sim_.local_time(host), random_.next());
     agent.run->unreached =
         history::UnreachedMembers(agent.db->view_at({.seq = agent.db->extent()->newest})->members);
+    agent.run->scheduler.remember_hooks(*agent.db->hook_names());
     load(host, /*is_reload=*/false);
     later(host, startup_period, [this, host] { run(host).must_compare = true; });
     const auto selects_start = [](const hooks::Spec& spec) {
         return spec.on.contains(history::Kind::Start, {});
     };
-    if (std::any_of(specs_.begin(), specs_.end(), selects_start)) {
+    if (std::any_of(specs_of(host).begin(), specs_of(host).end(), selects_start)) {
         history::Change change;
         change.subject = sim_.name(host);
         record(host, change);
@@ -131,13 +146,13 @@ void HookAgents::record(HostId host, history::Change change) {
 void HookAgents::load(HostId host, bool is_reload) {
     Run& own = run(host);
     own.routes = std::make_shared<history::HookRoutes>();
-    for (const hooks::Spec& spec : specs_) {
+    for (const hooks::Spec& spec : specs_of(host)) {
         const hooks::Filter filter = *hooks::Filter::compile(spec, sim_.name(host));
         own.filters.insert_or_assign(spec.name, filter);
         own.routes->push_back(route_of(spec, filter));
     }
     own.batch.prune_hooks = true;
-    own.scheduler.configure(specs_, sim_.name(host));
+    own.scheduler.configure(specs_of(host), sim_.name(host));
     journal::JournalDb& db = *agents_.at(host)->db;
     apply(host,
           own.scheduler.restore(timestamp(host), conditions(host), *db.call_history(),
@@ -165,7 +180,8 @@ void HookAgents::on_effects(HostId host, const Effects& effects) {
         return spec.only == hooks::Spec::Only::Majority || spec.only == hooks::Spec::Only::Quorum;
     };
     if ((!own.batch.changes.empty() && !agent->is_disk_full) || !effects.leadership.empty() ||
-        (std::any_of(specs_.begin(), specs_.end(), needs_side) && own.scheduler.has_work())) {
+        (std::any_of(specs_of(host).begin(), specs_of(host).end(), needs_side) &&
+         own.scheduler.has_work())) {
         write(host);
         later(host, 2ms, [] {});
     }

@@ -25,6 +25,8 @@ public:
 
     // Reloads the running hosts. The others get the hooks when they start.
     void configure(const std::vector<hooks::Spec>& specs);
+    // The same for one host, until the next call of the above.
+    void configure(HostId host, const std::vector<hooks::Spec>& specs);
     std::size_t replay_dead_letters(HostId host);  // returns their number
     void wipe(HostId host);                        // REQUIRES: it is stopped
     void set_disk_full(HostId host, bool is_full);
@@ -47,11 +49,13 @@ private:
     hooks::Timestamp timestamp(HostId host) const;
     hooks::Conditions conditions(HostId host) const;
     Run& run(HostId host) const;
+    const std::vector<hooks::Spec>& specs_of(HostId host) const;
 
     Sim& sim_;
     const Process process_;
     Random random_;
     std::vector<hooks::Spec> specs_;
+    std::map<HostId, std::vector<hooks::Spec>> own_specs_;
     std::map<HostId, std::unique_ptr<Agent>> agents_;
     std::uint64_t last_request_ = 0;
     std::optional<Duration> run_length_;

@@ -623,7 +623,7 @@ TEST_CASE("Coordinator: a leader reports the age of its backlog") {
     CHECK(line.answer('a', 'b', "hook-progress h") == "3600000 5000");
 }
 
-TEST_CASE("Coordinator: standbys skip the events of a leader that lacks the hook") {
+TEST_CASE("Coordinator: standbys skip the events of a leader that has removed the hook") {
     LineScript line(on_leader(), "ab");
     line['a'].scheduler->configure({});
     line.see("b", deploy());

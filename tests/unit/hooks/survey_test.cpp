@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/features/hooks/leader/vacancy.h"
+
 namespace muster::hooks {
 namespace {
 
@@ -28,6 +30,46 @@ TEST_CASE("Survey: asks a host when it enters the line, and then seldom") {
     CHECK(survey.hosts_without_hook() == std::vector<Bytes>{"a"});
     CHECK(surveyed(survey, 11min, line) == "ab");
     CHECK(survey.hosts_without_hook().empty());
+}
+
+TEST_CASE("Survey: finds out whether a leader without the hook leaves it to the standbys") {
+    Survey survey("h");
+    const Line line{"a", {"a"}, true};
+    CHECK(surveyed(survey, 0s, line, "a") == "a");
+    for (const Progress& answer : {undecided_progress, Progress()}) {
+        CHECK(survey.tick(TimePoint(1s), line).at(0).body == "hook-progress h");
+        survey.note_progress("a", encode(answer));
+        CHECK_FALSE(survey.is_withheld());
+    }
+    CHECK(survey.tick(TimePoint(2s), line).empty());
+    survey.note_progress("a", encode(presumed_progress));
+    CHECK(survey.is_withheld());
+    survey.note(TimePoint(3s), "a", /*has_hook=*/true);
+    CHECK_FALSE(survey.is_withheld());
+    // A host outside the line never runs the hook.
+    CHECK(surveyed(survey, 1h, {"a", {"a"}, false}, "a") == "a");
+    CHECK(survey.is_withheld());
+}
+
+TEST_CASE("Vacancies: a standby waits for the line's answers, but not for a silent host") {
+    const auto [body, expected] = GENERATE(table<std::optional<Bytes>, Bytes>({
+        {std::nullopt, encode(Progress())},
+        {encode(undecided_progress), encode(Progress())},
+        {encode(presumed_progress), encode(presumed_progress)},
+    }));
+    Vacancies vacancies;
+    std::vector<Question> questions;
+    const auto answer = [&](Duration time) {
+        return encode(
+            vacancies.answer(TimePoint(time), {"a", {"b", "c"}, true}, "b", "h", {}, questions));
+    };
+    CHECK(answer(0s) == encode(undecided_progress));
+    CHECK(answer(1s) == encode(undecided_progress));
+    REQUIRE(questions.size() == 1);
+    CHECK(questions[0].member == "c");
+    vacancies.on_reply(TimePoint(2s), questions[0], body);
+    CHECK(answer(3s) == expected);
+    CHECK(answer(2s + Vacancies::validity) == encode(undecided_progress));
 }
 
 TEST_CASE("Survey: reports a host once, and not while it is silent or gone") {

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agent/storage/journal/hook_rows.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
 #include "tests/unit/store/full_disk.h"
@@ -346,6 +347,27 @@ TEST_CASE("Outbox: a long queue outlasts its hook, and the hook's next dead lett
     append(*journal.db, concluding({outcome("h", count + 2, What::Dead)}));
     CHECK(dead(*journal.db).size() == count);
     CHECK(journal.db->dead_letters().at("h") == count);
+}
+
+TEST_CASE("Outbox: the names of former hooks outlast their letters, up to a limit") {
+    TestJournal journal(true);
+    CHECK(there(journal.db->hook_names()).empty());
+    Batch next = batch(routes({all_to("first")}), {});
+    next.prune_hooks = true;
+    append(*journal.db, next);
+    journal.restart();
+    history::HookRoutes many;
+    for (std::int64_t i = 0; i < max_removed_hooks; ++i)
+        many.push_back(all_to(std::to_string(i)));
+    next.routes = routes(many);
+    append(*journal.db, next);
+    next.wall_ns = Duration(std::chrono::years(5)).count();
+    append(*journal.db, next);
+    CHECK(there(journal.db->hook_names()).contains("first"));
+    next.routes = routes({});
+    append(*journal.db, next);
+    CHECK_FALSE(there(journal.db->hook_names()).contains("first"));
+    CHECK(there(journal.db->hook_names()).size() == many.size());
 }
 
 TEST_CASE("Outbox: appends a large burst in one batch") {

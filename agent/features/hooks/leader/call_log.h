@@ -20,6 +20,7 @@ public:
     static constexpr std::size_t min_retained = 16384;
 
     std::optional<Entry> find(std::uint64_t subject) const;
+    const std::map<std::uint64_t, Entry>& entries() const { return entries_; }
     // Takes an entry if it is newer than the log's. Returns whether it did.
     bool merge(std::uint64_t subject, const Entry& entry, bool wins_tie = false);
     // Like merge(), for an entry that is already stored.

@@ -62,6 +62,9 @@ public:
     void restore(const history::CallEntries& entries,
                  const std::vector<const history::Change*>& queued,
                  const std::vector<history::Change>& current, bool has_tried);
+    // Takes the running and the latest calls of this hook under its former name. A host that had
+    // the new name first may be about to ask for them.
+    void inherit(const Coordinator& former);
     // Takes every change that the journal writes, in order.
     void add(const history::Change& change, bool has_delivery);
     // Takes the change of a replay, which runs on this host whatever the log says.
@@ -150,6 +153,7 @@ private:
     Health health_ = Health::Stopped;
 
     CallLog log_;
+    history::CallEntries inherited_;  // until the next update()
     Assumptions assumptions_{log_, self_};
     Backlog backlog_;
     ClaimTable claims_;

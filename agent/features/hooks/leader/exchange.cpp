@@ -6,10 +6,14 @@
 
 namespace muster::hooks {
 
-void Exchange::set_line(const Line& line) {
+Duration Exchange::timeout_for(const Line& line) {
     constexpr int round_trips_per_call = 8;  // three connections, and a margin
+    return min_timeout + round_trips_per_call * line.round_trip;
+}
+
+void Exchange::set_line(const Line& line) {
     leader_ = line.leader;
-    timeout_ = min_timeout + round_trips_per_call * line.round_trip;
+    timeout_ = timeout_for(line);
     std::erase_if(peers_, [&](const auto& each) { return !is_in(each.first, line.peers); });
     for (const Bytes& name : line.peers)
         peers_.try_emplace(name);

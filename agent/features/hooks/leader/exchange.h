@@ -51,6 +51,8 @@ class Exchange {
 public:
     static constexpr Duration min_timeout = std::chrono::seconds(2);
 
+    static Duration timeout_for(const Line& line);
+
     using Describe = std::function<Report(std::uint64_t subject, std::uint64_t topic)>;
 
     explicit Exchange(std::string hook) : hook_(std::move(hook)) {}
@@ -101,7 +103,7 @@ private:
     std::uint64_t announced_ = 0;
     std::map<std::uint64_t, Open> open_;  // by Question::id
     std::vector<Question> questions_;
-    std::uint64_t serial_ = 0;
+    std::uint64_t serial_ = 1;  // the ids 0 and 1 belong to Survey and Vacancies
 };
 
 }  // namespace muster::hooks

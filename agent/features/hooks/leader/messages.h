@@ -62,8 +62,10 @@ struct Progress {
     Duration watching_for{};  // how long it has received the cluster's events
     Duration backlog{};       // the age of its oldest unfinished event
 };
-// For a member that does not have the hook.
+// A member that does not have the hook gives the default answer if the standbys may run it, or one
+// of these two (vacancy.h). The first covers every event, and the second makes a standby wait.
 inline constexpr Progress presumed_progress{std::chrono::years(1), {}};
+inline constexpr Progress undecided_progress{std::chrono::years(1), std::chrono::years(1)};
 
 inline constexpr BytesView progress_question = "hook-progress ";  // the hook's name follows
 Bytes encode(const Progress& progress);
