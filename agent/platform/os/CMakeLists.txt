@@ -10,5 +10,6 @@ add_library(muster_os STATIC
     replace_file.cpp
     secret_output.cpp
     socket.cpp
+    trusted_path.cpp
     worker_thread.cpp)
 target_link_libraries(muster_os PUBLIC muster_swim PRIVATE Threads::Threads)
