@@ -15,5 +15,6 @@ add_library(muster_process STATIC
     stop_recipients.cpp
     supervisor.cpp
     termination.cpp
-    unsignallable.cpp)
+    unsignallable.cpp
+    user.cpp)
 target_link_libraries(muster_process PUBLIC muster_os muster_swim)

@@ -115,9 +115,25 @@ void close_from(unsigned first) {
         close(static_cast<int>(fd));
 }
 
+// Runs in the child, and exits unless the switch succeeds. The user gets the child's own pipes,
+// because a script could not open /dev/stdin or /dev/stderr otherwise.
+void switch_user(const User& user, const ChildDescriptors& fds) {
+    (void)!fchown(STDIN_FILENO, user.uid, user.gid);
+    if (fds.output >= 0)
+        (void)!fchown(STDOUT_FILENO, user.uid, user.gid);
+    if (fds.second >= 0)
+        (void)!fchown(second_input, user.uid, user.gid);
+    if (!become(user)) {
+        os::write_all(STDERR_FILENO,
+                      "muster: cannot switch the user (that needs CAP_SETUID and CAP_SETGID)\n");
+        _exit(cannot_execute);
+    }
+}
+
 // Runs in the child and uses only async-signal-safe calls. Signals are unblocked last, because the
 // parent's handlers would write to descriptors that the parent uses.
-[[noreturn]] void exec_child(Program& program, const ChildDescriptors& fds) {
+[[noreturn]] void exec_child(Program& program, const ChildDescriptors& fds,
+                             const std::optional<User>& user) {
     setpgid(0, 0);
     struct sigaction default_action{};
     default_action.sa_handler = SIG_DFL;
@@ -131,6 +147,8 @@ void close_from(unsigned first) {
     if (fds.second >= 0)
         dup2(fds.second, second_input);
     close_from(fds.second >= 0 ? second_input + 1 : second_input);
+    if (user)
+        switch_user(*user, fds);
     sigset_t none;
     sigemptyset(&none);
     pthread_sigmask(SIG_SETMASK, &none, nullptr);
@@ -259,8 +277,10 @@ Result<Child> Child::start(const Command& command) {
         const os::SignalsBlocked blocked;
         impl->pid = fork();
         if (impl->pid == 0) {
-            exec_child(*program, {input.get(), output.writing.get(), second.get(),
-                                  command.captures_errors ? output.writing.get() : -1});
+            exec_child(*program,
+                       {input.get(), output.writing.get(), second.get(),
+                        command.captures_errors ? output.writing.get() : -1},
+                       command.user);
         }
         if (impl->pid < 0)
             return error_of("cannot start a process", command, errno);

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "agent/platform/os/descriptor.h"
+#include "agent/platform/process/user.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 
@@ -36,6 +37,7 @@ struct Command {
     bool capture_output = true;            // if false, stdout and stderr are inherited
     bool captures_errors = true;           // if false, stderr alone is inherited
     std::size_t output_limit = 8192;       // how many trailing bytes of output to keep
+    std::optional<User> user = {};         // needs root; the parent's user if nullopt
 };
 
 // How a child exited. As in a shell, `status` is 128 plus the signal number if a signal killed it,

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 
 #include "agent/platform/process/child.h"
 #include "agent/platform/process/orphan_pipes.h"
@@ -22,6 +23,7 @@ public:
     struct Completion {
         ExitResult end;
         bool timed_out = false;
+        std::string error = {};  // from the hooks' runner: why the run has no exit code of its own
     };
     using Done = std::function<void(const Completion&)>;
     // Receives output as it arrives, and may call start(). Once it returns true it gets no more,

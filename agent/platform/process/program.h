@@ -32,6 +32,8 @@ public:
     Program& operator=(const Program&) = delete;
     ~Program() = default;
 
+    // Returns the candidate paths, in the order in which execute() tries them.
+    const std::vector<std::string>& paths() const { return paths_; }
     // Returns 0 if one of the candidate paths is an executable file, otherwise ENOENT or EACCES.
     // Lets the caller fail before it starts anything.
     int check_executable() const;
