@@ -191,7 +191,7 @@ private:
         }
         if (!spec_.tags.empty() && !matches_any(on, has_member_tags))
             fail("tags", no_member_events_error);
-        if (!matches_any(on, history::is_member_event)) {
+        if (!matches_any(on, has_member_tags)) {
             if (spec_.debounce > Duration::zero())
                 fail("debounce", no_member_events_error);
         } else if (!on.has_queries() && spec_.batch > Duration::zero() &&

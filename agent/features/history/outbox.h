@@ -49,7 +49,8 @@ struct Delivery {
     // The operator requested a replay, which overrides the hook's `only` condition. The flag does
     // not survive a restart of the agent.
     bool is_replay = false;
-    // A member's address and tags, only for comparing. Empty if unknown, as after a restart.
+    // A member's address and tags, or an instance's address and name, only for comparing. Empty if
+    // unknown, as after a restart.
     Bytes details = {};
     std::int64_t clock_ns = 0;  // Change::clock_ns, or 0 if the delivery was loaded from the outbox
     // The instance_key() if the change follows_member_failure(). Empty if the delivery was loaded.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/features/hooks/split_guard.h"
 #include "agent/features/hooks/start_joins.h"
 #include "swim/base/assert.h"
 #include "swim/base/lookup.h"
@@ -60,9 +61,15 @@ void DeliveryQueue::add(TimePoint now, const history::Delivery& delivery, Durati
                          delivery.details};
     const bool member = history::is_member_event(delivery.kind);
     const bool batches = spec_->batch > Duration::zero();
+    const bool is_debounced_service =
+        history::is_service_event(delivery.kind) && debounces_services(*spec_);
     const bool joins_batch =
-        member ? batches || spec_->serf : batches && delivery.kind == history::Kind::UserEvent;
+        member ? batches || spec_->serf
+               : is_debounced_service || (batches && delivery.kind == history::Kind::UserEvent);
     if (joins_batch && delivery.next_ns == 0 && !delivery.is_replay) {
+        // SplitGuard may yet skip an inferred failure, so that must not replace a true event.
+        if (is_debounced_service && !(needs_large_side(spec_->only) && is_failure(delivery)))
+            drop_earlier_event(item, replaced);
         if (batch_.empty())
             batch_first_at_ = now;
         batch_last_at_ = now;
@@ -136,6 +143,19 @@ bool DeliveryQueue::debounce(const BatchItem& item, Group& group,
     return true;
 }
 
+// Drops the batched event about the same instance as `item`, if there is one.
+void DeliveryQueue::drop_earlier_event(const BatchItem& item,
+                                       std::vector<std::uint64_t>& replaced) {
+    const auto earlier = std::ranges::find_if(batch_, [&](const BatchItem& each) {
+        return each.name == item.name && each.details == item.details && each.seq < item.seq;
+    });
+    if (item.details.empty() || earlier == batch_.end())
+        return;
+    replaced.push_back(earlier->seq);
+    batch_.erase(earlier);
+    --deliveries_;
+}
+
 TimePoint DeliveryQueue::batch_deadline() const {
     if (batch_.empty())
         return never;
@@ -145,6 +165,8 @@ TimePoint DeliveryQueue::batch_deadline() const {
         return std::min(batch_first_at_ + serf_coalesce_period,
                         batch_last_at_ + serf_quiescent_period);
     }
+    if (debounces_services(*spec_))
+        return std::min(batch_last_at_, batch_first_at_ + max_service_burst) + spec_->debounce;
     return batch_first_at_ + spec_->batch;
 }
 
@@ -203,7 +225,10 @@ bool DeliveryQueue::has_event_before(const Bytes& member, std::uint64_t seq) con
 }
 
 bool DeliveryQueue::has_service_event(const Bytes& member) const {
-    return by_subject_.contains(subject_of(history::Kind::ServiceDown, member));
+    return by_subject_.contains(subject_of(history::Kind::ServiceDown, member)) ||
+           std::ranges::any_of(batch_, [&](const BatchItem& item) {
+               return history::is_service_event(item.kind) && item.name == member;
+           });
 }
 
 bool DeliveryQueue::delays_leader_change() const {

@@ -108,6 +108,7 @@ public:
 private:
     void flush_batch(TimePoint now, std::vector<std::uint64_t>& skipped);
     bool debounce(const BatchItem& item, Group& group, std::vector<std::uint64_t>& replaced);
+    void drop_earlier_event(const BatchItem& item, std::vector<std::uint64_t>& replaced);
     void enqueue(Group group);
     void release(GroupId id, const std::vector<Bytes>& subjects);
     void schedule_fronts(const std::vector<Bytes>& subjects);

@@ -142,12 +142,14 @@ bool EventSet::awaits(const history::Change& change) const {
            (has_service_events && history::is_member_event(change.kind));
 }
 
-bool EventSet::follows_members() const {
-    const auto kinds = history::all_kinds();
-    return std::any_of(kinds.begin(), kinds.end(), [this](const KindInfo& info) {
-        return (history::is_member_event(info.kind) || history::is_service_event(info.kind)) &&
-               contains(info.kind, {});
+bool EventSet::has_category(history::Category category) const {
+    return std::ranges::any_of(history::all_kinds(), [&](const KindInfo& info) {
+        return info.category == category && contains(info.kind, {});
     });
+}
+
+bool EventSet::follows_members() const {
+    return has_category(history::Category::Member) || has_category(history::Category::Service);
 }
 
 bool EventSet::wants_resync() const {

@@ -35,6 +35,7 @@ public:
     bool selects(const history::Change& change) const;
     // Returns true if the set contains this change, or an event that the journal derives from it.
     bool awaits(const history::Change& change) const;
+    bool has_category(history::Category category) const;
     // Returns true if it has member or service events, and so waits for news of the members.
     bool follows_members() const;
     // Returns true if its hook or watch may keep a member list, or selects `gap`. Only these run

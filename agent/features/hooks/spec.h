@@ -38,6 +38,7 @@ struct Spec {
     // Events within this time of the first are passed in one call. Zero means one call per event.
     Duration batch{};
     // Delays a member's events until it has been quiet for this long, then delivers only the last.
+    // See also debounces_services().
     Duration debounce{};
     Json json = Json::None;
     std::map<std::string, std::string> environment;
@@ -49,6 +50,18 @@ struct Spec {
 
     bool operator==(const Spec&) const = default;
 };
+
+inline bool has_user(const Spec& spec) {
+    return !spec.user.empty();
+}
+
+// Returns true if `debounce` applies to the hook's service events. They then wait until none has
+// arrived for that long, or for max_service_burst longer, and run as a batch of each instance's
+// last.
+inline bool debounces_services(const Spec& spec) {
+    return spec.debounce > Duration::zero() && !spec.on.has_category(history::Category::Member);
+}
+inline constexpr Duration max_service_burst = std::chrono::seconds(30);
 
 // Returns true if other hosts cover for the leader (leader/coordinator.h).
 inline bool has_standbys(const Spec& spec) {

@@ -343,6 +343,8 @@ bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook)
                                                  !delivery.lost_instance.empty());
     if (history::is_member_event(change.kind))
         delivery.details = change.endpoint.to_string() + ' ' + change.tags;
+    else if (history::is_service_event(change.kind))
+        delivery.details = change.endpoint.to_string() + ' ' + change.payload;
     if (!insert(*insert_, delivery))
         return false;
     ++hook_counts_[hook].waiting;

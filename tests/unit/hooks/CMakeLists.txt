@@ -12,6 +12,7 @@ muster_test(hooks_tests
     reload_retry_test.cpp
     replay_test.cpp
     scheduler_test.cpp
+    service_debounce_test.cpp
     settings_update_test.cpp
     split_guard_test.cpp
     start_joins_test.cpp
