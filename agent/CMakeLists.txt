@@ -76,6 +76,7 @@ add_library(muster_agent STATIC
     runtime/notice_log.cpp
     runtime/reply_barrier.cpp
     runtime/route_monitor.cpp
+    runtime/runner_connector.cpp
     runtime/saved_checks.cpp
     runtime/service_monitor.cpp
     runtime/shutdown.cpp

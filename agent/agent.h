@@ -69,6 +69,7 @@ struct AgentConfig {
     std::string version;
     TokenBucket::Limits event_limits;  // for user events from local clients
     std::vector<hooks::Spec> hooks;
+    std::string runner_socket;  // for hooks with `user`; empty: the agent switches the user itself
     std::vector<services::Spec> services;
     std::vector<api::ConfigEntry> entries;  // the configuration as `muster config` shows it
     ReadConfig reload;                      // null if the configuration cannot be reloaded

@@ -46,6 +46,6 @@ add_library(muster_rehearse STATIC rehearse.cpp)
 target_link_libraries(muster_rehearse PUBLIC muster_daemon muster_sim
     PRIVATE muster_api_protocol)
 
-add_executable(musterd main.cpp lifecycle/systemd.cpp restore.cpp)
+add_executable(musterd main.cpp lifecycle/systemd.cpp restore.cpp run_hooks.cpp)
 target_link_libraries(musterd PRIVATE muster_agent muster_backup muster_daemon muster_rehearse)
 muster_program(musterd)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,10 @@
 #include "swim/base/notice.h"
 
 namespace muster {
+
+namespace hooks {
+struct UserSetup;
+}
 
 // What `muster doctor` says about the configuration files.
 struct ConfigFileNotes {
@@ -39,6 +44,8 @@ struct ReloadedConfig {
     bool enables_voter = false;            // the running agent was not configured to vote
     bool extra_instances = false;
     std::vector<std::string> log_warnings = {};
+    std::shared_ptr<hooks::UserSetup> user_setup =
+        {};  // for `hooks`; may be null if none has `user`
 };
 
 // Reads the configuration again. Like CompareConfigFiles, it blocks and must own all its data.

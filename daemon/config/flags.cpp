@@ -144,6 +144,7 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
                                                         : CLI::MultiOptionPolicy::TakeLast);
     }
     app.add_flag("--validate", out.validate);
+    app.add_flag("--run-hooks", out.run_hooks);
     app.add_flag("--version", out.version);
     app.add_flag("--help,-h", help);
     RehearseFlags rehearse_flags;

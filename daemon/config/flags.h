@@ -25,6 +25,7 @@ struct FlagValues {
     std::vector<std::string> errors;
     std::vector<std::string> warnings;
     std::string config;  // --config; empty if not given
+    bool run_hooks = false;
     bool validate = false;
     bool version = false;
     std::optional<RehearseFlags> rehearsal;   // set for the `rehearse` command

@@ -39,7 +39,8 @@ bool has_member(Kind kind) {
 // Parses one [[hook]] table.
 class HookTableReader : public TableReader {
 public:
-    explicit HookTableReader(const ConfigTable& table) : TableReader(table, "hook") {
+    explicit HookTableReader(const ConfigTable& table)
+        : TableReader(table, "hook"), file_(table.origin.file) {
         if (const Values* const name = find("name"))
             spec_.name = name->front();
     }
@@ -49,6 +50,7 @@ public:
         read_name();
         read_events();
         read_command();
+        read_user();
         read_filters();
         read_numbers();
         read_durations();
@@ -117,6 +119,17 @@ private:
             return fail(key, "the command is empty");
         if (std::any_of(spec_.arguments.begin(), spec_.arguments.end(), has_nul))
             fail(key, "the command contains a NUL byte");
+    }
+
+    void read_user() {
+        constexpr std::size_t max_user_size = 255;
+        const Values* const user = find("user");
+        if (user == nullptr)
+            return;
+        spec_.user = format::trim(user->front());
+        spec_.file = file_;
+        if (spec_.user.empty() || spec_.user.size() > max_user_size || has_nul(spec_.user))
+            fail("user", "must be a user's name or uid, of 1 to 255 bytes");
     }
 
     void read_filters() {
@@ -217,6 +230,7 @@ private:
     static constexpr char no_member_events_error[] =
         "applies only to member events, and 'on' lists none";
 
+    std::string file_;
     Spec spec_;
 };
 
@@ -238,6 +252,13 @@ const std::vector<Option>& hook_options() {
          "The program and its arguments as a list, run without a shell. A program without "
          "arguments may be one string. Exactly one of `run` and `shell` is required."},
         {"hook", "shell", {Text}, "A command for `/bin/sh -c`."},
+        {"hook",
+         "user",
+         {Text},
+         "Run the command as this user, given by name or uid, and outside the agent's sandbox. "
+         "Only "
+         "root may be able to change the file that defines the hook. It needs musterd.service, or "
+         "an agent that runs as root. See muster-hooks(7)."},
         {"hook",
          "member",
          {Text},
@@ -292,7 +313,9 @@ const std::vector<Option>& hook_options() {
          {Time},
          "Merge a member's `member-*` events into one, delivered once it has had none for this "
          "long, at most 1h. Only the events in `on` count, so list `member-join` too if a return "
-         "should cancel a failure. `on` must include a member event, and no query. Default: `0s`."},
+         "should cancel a failure. In a hook without member events, it applies to "
+         "`service-up` and `service-down`, whose bursts then run as batches. "
+         "`on` must include one of these events, and no query. Default: `0s`."},
         {"hook",
          "json",
          {Text},
@@ -305,7 +328,8 @@ const std::vector<Option>& hook_options() {
         {"hook",
          "directory",
          {Text},
-         "The working directory, as an absolute path. Defaults to the agent's."},
+         "The working directory, as an absolute path. Defaults to the agent's, or to `/` with "
+         "`user`."},
         {"hook",
          "share_error_output",
          {Switch},

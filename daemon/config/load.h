@@ -14,6 +14,9 @@
 
 namespace muster {
 
+// musterd.service sets this variable to the socket of the runner for hooks with `user`.
+inline constexpr char runner_socket_variable[] = "MUSTER_RUNNER_SOCKET";
+
 struct LoadedConfig {
     enum class Action : std::uint8_t {
         Run,
@@ -22,6 +25,7 @@ struct LoadedConfig {
         Help,
         Rehearse,
         Restore,
+        RunHooks,
         ImportSerf,
         ImportConsul
     };

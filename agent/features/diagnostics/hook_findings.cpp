@@ -45,6 +45,17 @@ void check_queues_loaded(const HookFacts& facts, Report& out) {
              "retries after the next change in the history, and at its next start"});
 }
 
+void check_blocked_hooks(const HookFacts& facts, Report& out) {
+    for (const hooks::HookStatus& hook : facts.hooks) {
+        if (hook.blocked_reason.empty())
+            continue;
+        const std::string problem = "hook " + hook.name + " cannot run as its user";
+        out.warn(Rank::Hooks, problem + ", and its events stay queued (see `muster doctor`)");
+        out.add({problem, hook.blocked_reason,
+                 "repair that, and run muster reload; its events stay queued until then"});
+    }
+}
+
 void check_hooks(const HookFacts& facts, Report& out) {
     for (const hooks::HookStatus& hook : facts.hooks) {
         if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
@@ -187,7 +198,7 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
         const hooks::HookStatus& hook = facts.hooks[i];
         const hooks::Spec& spec = facts.hook_specs[i];
         const Duration normal = normal_delay(spec.timeout) + spec.batch + spec.debounce;
-        if (hook.breaker != hooks::CircuitBreaker::State::Closed)
+        if (hook.breaker != hooks::CircuitBreaker::State::Closed || !hook.blocked_reason.empty())
             continue;
         if (hook.oldest - hook.downtime <= normal || hook.waiting <= hook.running) {
             if (hook.is_failing && hook.waiting > 0) {
@@ -236,6 +247,7 @@ void diagnose_configuration(const HookFacts& facts, Report& out) {
 
 void diagnose(const HookFacts& facts, Report& out) {
     check_queues_loaded(facts, out);
+    check_blocked_hooks(facts, out);
     diagnose_configuration(facts, out);
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);

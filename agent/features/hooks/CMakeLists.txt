@@ -23,7 +23,9 @@ add_library(muster_hooks STATIC
     scheduler.cpp
     split_guard.cpp
     start_joins.cpp
-    test_invocation.cpp)
+    test_invocation.cpp
+    user/messages.cpp
+    user/variables.cpp)
 target_link_libraries(muster_hooks PUBLIC muster_format muster_history muster_ring)
 
 # Apart from the rest, because the CLI does not link the node.

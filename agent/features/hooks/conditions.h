@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "swim/base/bytes.h"
@@ -45,6 +46,7 @@ struct Conditions {
     bool awaits_address = false;     // its host has no address yet
     bool is_leaving = false;
     bool journal_fails = false;
+    std::vector<std::string> blocked_hooks = {};  // those that cannot be started as their `user`
     Line line = {};  // empty unless this agent has a hook with standbys
     // Returns the line in any case, which takes time. Call it only during the present input.
     std::function<Line()> find_line = [] { return Line(); };

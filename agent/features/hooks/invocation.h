@@ -55,6 +55,8 @@ struct Invocation {
     std::vector<std::string> environment;
     Bytes input;
     std::optional<Bytes> fd3_input;  // for file descriptor 3
+
+    bool operator==(const Invocation&) const = default;
 };
 
 // Returns true for SERF_* and MUSTER_*, which only muster may set.

@@ -106,8 +106,13 @@ struct Scheduler::HookState {
         stats.name = spec.name;
     }
 
-    bool awaits_member_news(const Conditions& conditions) const {
-        return conditions.lacks_member_news && queue.spec().on.follows_members();
+    bool is_blocked(const Conditions& conditions) const {
+        return std::ranges::contains(conditions.blocked_hooks, stats.name);
+    }
+    // Returns true if its deliveries wait for something other than their turn.
+    bool is_held(const Conditions& conditions) const {
+        return is_blocked(conditions) ||
+               (conditions.lacks_member_news && queue.spec().on.follows_members());
     }
     bool needs_quorum() const { return queue.spec().only == Spec::Only::Quorum; }
     // Marks the unjudged service-downs whose instance comes up in one of `changes`.
@@ -259,7 +264,7 @@ void Scheduler::update(Timestamp timestamp, HookState& hook) const {
     const CircuitBreaker::State state = hook.breaker.state(timestamp.monotonic);
     Coordinator::Health health = Coordinator::Health::Working;
     if (is_stopping() || conditions_.is_leaving || conditions_.journal_fails ||
-        hook.awaits_member_news(conditions_) || state == CircuitBreaker::State::Open) {
+        hook.is_held(conditions_) || state == CircuitBreaker::State::Open) {
         health = Coordinator::Health::Stopped;
     } else if (state == CircuitBreaker::State::HalfOpen || hook.cannot_start) {
         health = Coordinator::Health::Failing;
@@ -564,7 +569,7 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
     if (timestamp.monotonic < hook.backoff_until)
         return;
     hook.backoff_until = TimePoint::min();
-    if (hook.awaits_member_news(conditions)) {
+    if (hook.is_held(conditions)) {
         hook.wait_deadline = timestamp.monotonic + start_backoff;
         return;
     }
@@ -826,7 +831,8 @@ Progress Scheduler::progress(TimePoint now, const std::string& name, Duration up
     const HookState* const hook = find(name);
     MUSTER_ASSERT(hook != nullptr);
     if (is_stopping() || conditions_.journal_fails || hook->stats.unreported > 0 ||
-        hook->cannot_start || hook->breaker.state(now) != CircuitBreaker::State::Closed) {
+        hook->cannot_start || hook->is_blocked(conditions_) ||
+        hook->breaker.state(now) != CircuitBreaker::State::Closed) {
         return {};
     }
     return {uptime, is_behind ? uptime : now - hook->queue.oldest().value_or(now)};

@@ -81,6 +81,7 @@ struct HookStatus {
     // Sentences about what the oldest event waits for, and the last one left to other hosts.
     std::string waiting_reason = {};
     std::string last_skipped = {};
+    std::string blocked_reason = {};     // why a hook with `user` cannot run; not set by Scheduler
     std::size_t overtaken = 0;           // those of `dead` that a later event has overtaken
     std::vector<Bytes> missing_on = {};  // see Survey
     bool delays_leader_change = false;   // such an event waits behind a run that has failed

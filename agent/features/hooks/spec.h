@@ -21,6 +21,8 @@ struct Spec {
     EventSet on;
     std::vector<std::string> arguments;  // with `shell`: /bin/sh -c TEXT
     bool shell = false;
+    std::string user;  // a name or uid; empty if the hook runs as the agent, in its sandbox
+    std::string file;  // the configuration file that defines it; set only with `user`
 
     // Filters. Each is an RE2 regex that must match the entire value. An empty filter matches all.
     std::string member;                       // regex for the member's name

@@ -319,3 +319,26 @@ TEST_CASE("load: an error about a command does not repeat its arguments") {
     CAPTURE(file);
     CHECK_THAT(only_error(loaded(file + "\n")), !Contains("T0KEN"));
 }
+
+TEST_CASE("hook tables: only an agent with a runner, or root, accepts user") {
+    const std::string file = good + "user = \" www-data \"\n";
+    CHECK_THAT(only_error(loaded(file)),
+               StartsWith("m.toml: hook 'a': user: this agent cannot switch users"));
+    const LoadedConfig service = loaded(file, {}, {{"MUSTER_RUNNER_SOCKET", "/run/r.sock"}});
+    CHECK(hooks_of(service).at(0).user == "www-data");
+    CHECK(hooks_of(service).at(0).file == "m.toml");
+    CHECK(service.settings.agent.runner_socket == "/run/r.sock");
+    CHECK(service.warnings.empty());
+    CHECK(hooks_of(loaded(file, {"--validate"})).size() == 1);
+}
+
+TEST_CASE("hook tables: an empty user is an error, and does not mean the agent's") {
+    CHECK_THAT(only_error(loaded(good + "user = \" \"\n")),
+               Contains("user: must be a user's name"));
+}
+
+TEST_CASE("hook tables: debounce applies to service events, but not together with batch") {
+    const std::string file = begun + "on = \"service-up, service-down\"\ndebounce = \"2s\"\n";
+    CHECK(hooks::debounces_services(hooks_of(loaded(file)).at(0)));
+    CHECK_THAT(only_error(loaded(file + "batch = \"1s\"\n")), Contains("cannot be combined"));
+}

@@ -19,7 +19,9 @@ muster_test(hooks_tests
     stop_test.cpp
     survey_test.cpp
     test_invocation_test.cpp
+    user_hooks_test.cpp
     LIBS muster_hooks muster_json)
 
-muster_test(hook_runner_tests dispatcher_test.cpp member_table_test.cpp secrets_test.cpp LIBS muster_hook_runner THREADED)
+muster_test(hook_runner_tests dispatcher_test.cpp member_table_test.cpp result_file_test.cpp secrets_test.cpp
+    LIBS muster_hook_runner THREADED)
 muster_test(leader_hook_tests assumptions_test.cpp coordinator_test.cpp dead_letter_test.cpp LIBS muster_hooks muster_journal)

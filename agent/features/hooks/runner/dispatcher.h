@@ -23,6 +23,7 @@
 #include "agent/features/hooks/open_query.h"
 #include "agent/features/hooks/runner/overtaken_letters.h"
 #include "agent/features/hooks/runner/removed_letters.h"
+#include "agent/features/hooks/runner/user_launcher.h"
 #include "agent/features/hooks/scheduler.h"
 #include "agent/features/hooks/spec.h"
 #include "agent/platform/os/clock.h"
@@ -68,6 +69,10 @@ public:
     // Call on_readable() when this descriptor is readable.
     int descriptor() const { return processes_.descriptor(); }
     void on_readable();
+    // Starts the hooks with `user`. Give it a setup after open() and before each configure(), and
+    // call on_runner_readable() when its descriptor is readable.
+    UserLauncher& user_launcher() { return user_launcher_; }
+    void on_runner_readable();
     void tick(TimePoint now);
     TimePoint next_deadline() const;
     // Returns true if a hook may run for `change` once the journal has written it.
@@ -77,7 +82,7 @@ public:
     // Stops waiting for batches to fill. Call when the stop_grace of a stopping agent begins.
     void stop_batching();
     // Stops starting hooks. The destructor kills those still running, and they run again after the
-    // next start.
+    // next start. Those at a runner continue.
     void finish();
 
     // Runs the hooks that match `query` and sends their output as the response. If none responds,
@@ -132,8 +137,7 @@ private:
     void requeue(const Scheduler::Start& start);
     void on_start_failed(const Scheduler::Start& start, const std::string& why);
     void on_run_finished(Scheduler::RunId run, const RunResult& result);
-    Result<void> run(const Spec& spec, const process::Command& command, Duration timeout,
-                     process::ProcessPool::Done done);
+    Result<void> run(const Spec& spec, RunRequest request, process::ProcessPool::Done done);
     Timestamp timestamp() const;
     Conditions conditions() const;
 
@@ -147,6 +151,7 @@ private:
     TimePoint repeats_due_ = never;
     TimePoint next_survey_ = TimePoint::min();  // not a deadline: probes cause enough ticks
     process::ProcessPool processes_;
+    UserLauncher user_launcher_{processes_, deps_.log};
     std::deque<Scheduler::Start> starts_;  // runs whose changes are not yet read
     std::size_t pending_reads_ = 0;
     bool starting_ = false;

@@ -8,15 +8,15 @@
 
 #include "agent/features/history/outbox.h"
 #include "agent/features/hooks/spec.h"
+#include "agent/features/hooks/user/messages.h"
 #include "agent/platform/format/secrets.h"
-#include "agent/platform/process/child.h"
 
 namespace muster::hooks {
 
 // Returns `output` without the secrets of any of these hooks.
 inline Bytes hide_secrets(std::span<const Spec> specs, BytesView output) {
     // Only the end of a long output is kept, and that may begin in the middle of a secret.
-    const bool is_cut = output.size() >= process::Command().output_limit;
+    const bool is_cut = output.size() >= default_reported_output;
     std::vector<BytesView> secrets;
     for (const Spec& spec : specs)
         for (const auto& [name, value] : spec.environment)

@@ -44,7 +44,9 @@ HookInfo hook_info(const hooks::Spec& spec, const hooks::HookStatus& status) {
             .last_why = status.last_why,
             .last_output = status.last_output,
             .waiting_reason = status.waiting_reason,
-            .last_skipped = status.last_skipped};
+            .last_skipped = status.last_skipped,
+            .user = spec.user,
+            .blocked_reason = status.blocked_reason};
 }
 
 void list_hooks(HookBackend& backend, NoBody, const Call<HooksReply>& call) {

@@ -33,6 +33,8 @@ struct HookInfo {
     Bytes last_output = {};     // the end of that run's output
     Bytes waiting_reason = {};  // these two are sentences for people
     Bytes last_skipped = {};
+    Bytes user = {};
+    Bytes blocked_reason = {};  // why the hook cannot run as that user
 
     Fields fields() {
         return {{"Name", name},
@@ -59,6 +61,8 @@ struct HookInfo {
                 {"LastOutput", last_output, Field::OmitIfEmpty},
                 {"WaitingReason", waiting_reason, Field::OmitIfEmpty},
                 {"LastSkipped", last_skipped, Field::OmitIfEmpty},
+                {"User", user, Field::OmitIfEmpty},
+                {"BlockedReason", blocked_reason, Field::OmitIfEmpty},
                 {"LastWhy", last_why}};
     }
 };
