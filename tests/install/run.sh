@@ -43,9 +43,12 @@ example=$root/share/doc/muster/examples/musterd.toml
 expect "the unit starts what was installed" grep -q '^ExecStart=/usr/bin/musterd ' "$unit"
 expect "the hooks' unit watches with what was installed" \
     grep -q '^ */usr/bin/muster watch ' "$(dirname "$unit")/musterd-hook@.service"
+expect "the runner's unit starts what was installed" \
+    grep -q '^ExecStart=/usr/bin/musterd --run-hooks ' "$(dirname "$unit")/musterd-runner@.service"
+expect "the runner's socket is installed" test -s "$(dirname "$unit")/musterd-runner.socket"
 expect "no unit contains a shell program" bash -c "! grep -E '^[^#]*sh +-[a-z]*c' '$root'/lib/systemd/system/*"
 # Without OOMPolicy=continue, systemd stops the whole unit with SIGTERM, and the host leaves the cluster.
-for each in "$unit" "$(dirname "$unit")/musterd-hook@.service"; do
+for each in "$unit" "$(dirname "$unit")"/musterd-{hook,runner}@.service; do
     expect "a hook that runs out of memory does not end ${each##*/}" grep -qx OOMPolicy=continue "$each"
 done
 expect "the example is a valid configuration" "$root/bin/musterd" --config "$example" --validate

@@ -19,6 +19,7 @@ import recipes
 import runtimes
 import scripts
 import tour
+import user_hooks
 from machines import RELEASES, Failed, Machine, base_root, debian, make_bridge, output_of, wait_until
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -662,7 +663,7 @@ def enrolled(w):
         each.run("muster", "wait", "--members", "3", "--timeout", "30s")
 
 
-CASES += credentials.CASES + open_hosts.CASES + scripts.CASES + failing_hook.CASES
+CASES += credentials.CASES + open_hosts.CASES + scripts.CASES + failing_hook.CASES + user_hooks.CASES
 case("the README's tour works after the install guide, also where the agent already runs")(tour.follow)
 case("a unit that is ordered after the agent reads the cluster's view despite a late link")(tour.start_behind_late_link)
 

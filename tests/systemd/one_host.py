@@ -175,9 +175,12 @@ def longer_grace(host, _):
     check(host.path("/root/ended").exists(), "the stop has interrupted the hook")
 
 
-@case("the manual's reboot hook reboots the host once")
+@case("a hook unit that schedules a reboot reboots the host once")
 def scheduled_reboot(host, _):
-    shell(host, block("musterd-hook@reboot", "docs/hooks.md").replace("--on-active=10", "--on-active=1"))
+    host.write("/etc/muster/hooks.d/reboot", '#!/bin/sh\n[ "$MUSTER_EVENT" = user ] || exit 0\n'
+               "systemd-run --on-active=1 --timer-property=AccuracySec=1 systemctl reboot\n", 0o755)
+    host.write("/etc/muster/hooks.d/reboot.env", "ON=user:reboot\n")
+    host.run("systemctl", "enable", "--now", "musterd-hook@reboot")
     expect_one_reboot(host)
 
 

@@ -13,6 +13,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 SERF=${SERF:-$(tests/support/unpack.sh serf)/serf}
+tests/support/unpack.sh nginx >/dev/null
 export SERF PYTHONDONTWRITEBYTECODE=1 LC_ALL=C
 python3 -u tests/systemd/cases.py --prepare "$@"
 exec unshare --net --mount --pid --fork --kill-child --mount-proc \
