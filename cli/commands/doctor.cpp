@@ -7,6 +7,7 @@
 #include <set>
 #include <thread>
 
+#include "agent/core/ring/settings.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/old_voters.h"
 #include "agent/frontends/api/protocol/ring.h"
@@ -29,15 +30,18 @@ constexpr Duration ring_comparison_timeout = std::chrono::milliseconds(500);
 constexpr Duration ring_comparison_pause = std::chrono::seconds(1);
 
 // Returns the fingerprint of each member whose ring differs from this agent's. It ignores members
-// that are about to apply a change, and those that do not have the ring.
+// that are about to apply a change. A member that does not have the ring counts only for the
+// default ring, because it gives its programs another ring instead. Its fingerprint is empty.
 format::TextMap differing_rings(const Context& context, const Bytes& ring) {
     const auto status = context.request(commands::ring_status, {ring, ring_comparison_timeout});
     format::TextMap differing;
-    if (!status || status->pending)
+    if (!status)
         return differing;
     for (const api::RingStatusReply::Differing& each : status->differ)
-        if (each.fingerprint && !each.pending)
+        if (each.fingerprint && !each.pending && !status->pending)
             differing[each.name] = status->fingerprint + " " + *each.fingerprint;
+        else if (!each.fingerprint && each.error.empty() && ring == ring::default_ring)
+            differing[each.name] = "";
     return differing;
 }
 
@@ -52,9 +56,16 @@ void add_ring_findings(const Context& context, std::vector<api::Finding>& findin
             continue;
         std::this_thread::sleep_for(ring_comparison_pause);
         std::vector<Bytes> members;
+        std::vector<Bytes> lacking;
         for (const auto& [member, difference] : differing_rings(context, ring))
             if (before[member] == difference)
-                members.push_back(member);
+                (difference.empty() ? lacking : members).push_back(member);
+        if (!lacking.empty()) {
+            findings.push_back({"the members disagree about ring " + ring,
+                                "there is no such ring on " + name_list(lacking) +
+                                    ", where a program that names no ring gets the first [[ring]]",
+                                "name the ring in those programs, and then upgrade musterd there"});
+        }
         if (!members.empty()) {
             findings.push_back({"the members disagree about ring " + ring,
                                 "another ring than this agent's is in use on " + name_list(members),

@@ -135,7 +135,7 @@ struct WaitForCluster final : Command {
                      "all live agents use the same ring, and no change is pending");
         flags
             .option("--ring", "NAME", ring,
-                    "the ring for --ring-agreed (default: 'default', or else the first)")
+                    "the ring for --ring-agreed (default: the ring named default)")
             .needs("--ring-agreed");
         flags.option("--timeout", "DURATION", timeout, "give up after this long").required();
     }

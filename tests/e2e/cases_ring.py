@@ -247,12 +247,13 @@ def agents_with_other_rings_are_named(run):
         done = one.cli("--format=json", "ring", "status", timeout=60)
         check_equal(done.returncode, 4, "the status when they differ")
         status = json.loads(done.stdout)
-        return len(status["differ"]) == 2 and status
-    status = wait_until(look, 30, "both named")
+        return len(status["differ"]) == 1 and third.name in status["agree"] and status
+    status = wait_until(look, 30, "only the one with another default ring")
     by_name = {each["name"]: each for each in status["differ"]}
     check(by_name[other.name]["fingerprint"] not in (None, status["fingerprint"]), f"another fingerprint: {by_name}")
-    check_equal(by_name[third.name]["fingerprint"], None, "the one without such a ring")
-    check("has no ring of this name" in one.cli("ring", "status").stdout, "and so says the text")
+    lacking = json.loads(third.cli("--format=json", "ring", "status", "--ring=elsewhere", timeout=60).stdout)["differ"]
+    check_equal([each["fingerprint"] for each in lacking], [None, None], "those without such a ring")
+    check("has no ring of this name" in third.cli("ring", "status", "--ring=elsewhere").stdout, "and so says the text")
     waited = one.cli("wait", "--ring-agreed", "--timeout=700ms")
     check_equal((waited.returncode, "uses a different ring" in waited.stdout), (3, True), f"wait, in vain: {waited.stdout}")
     other.send_signal(19)       # SIGSTOP: alive still, and silent

@@ -47,7 +47,7 @@ def a_restart_or_upgrade_of_the_agent_changes_no_instance_but_a_reboot_does(run:
     config = (provide("tcp", 8080) + provide("command", 1, check="command", run=["sleep", "0.3"], timeout="20s") +
               provide("ttl", 2, check="ttl", ttl="1h") + provide("attached", 3, check="attached") +
               provide("none", 4, check="none"))
-    observer = cluster.add("muster", config='[[ring]]\nname = "r"\nservice = "run"\nsettle = "0s"\n').start()
+    observer = cluster.add("muster", config='[[ring]]\nname = "default"\nservice = "run"\nsettle = "0s"\n').start()
     owner = cluster.add("muster", ip=ip, config=config, data=True).start(observer)
     report(owner, "ttl", True)
     run.closing(muster.Attachment("attached", path=owner.socket))

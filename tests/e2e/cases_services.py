@@ -60,7 +60,7 @@ def each_kind_of_check_changes_what_other_members_see(run):
     observer = cluster.add("muster", config='[[ring]]\nname = "r"\nservice = "http"\nsettle = "0s"\n').start(owner)
 
     def ring():
-        return [member["name"] for member in observer.json("ring", "show")["members"]]
+        return [member["name"] for member in observer.json("ring", "show", "--ring=r")["members"]]
 
     report(owner, "ttl", True)
     process = run.closing(Connection(owner))

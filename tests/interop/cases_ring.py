@@ -8,7 +8,7 @@ from harness.waiting import check, check_equal, wait_until
 @case(budget=120, needs="muster")
 def serf_agents_are_in_the_ring_through_their_tags(run):
     cluster = run.cluster()
-    config = '[[ring]]\nname = "web"\nfilter = { role = "web" }\nzone_tag = "rack"\n'
+    config = '[[ring]]\nname = "default"\nfilter = { role = "web" }\nzone_tag = "rack"\n'
     first, second = (cluster.add("muster", config=config, tags={"role": "db"}) for _ in range(2))
     heavy = cluster.add("serf", tags={"role": "web", "weight": "3", "rack": "a"})
     light = cluster.add("serf", tags={"role": "web", "rack": "b"})

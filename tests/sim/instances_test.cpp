@@ -244,7 +244,7 @@ TEST_CASE("Instances: rings and picks by key agree with and without the document
         c.announce();
         c.sim.run_for(1min);
         for (HostId host = 0; host < 3; ++host)
-            CHECK(c.sim.node(host).rings().all().back().in_use()->members().size() == one_if(up));
+            CHECK(c.sim.node(host).rings().find("web")->in_use()->members().size() == one_if(up));
     }
 }
 

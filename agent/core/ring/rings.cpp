@@ -5,16 +5,24 @@
 
 namespace muster::ring {
 
-Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) {
-    if (settings.empty())
+namespace {
+
+std::vector<RingSettings> with_default_ring(std::vector<RingSettings> settings) {
+    if (!std::ranges::contains(settings, default_ring, &RingSettings::name))
         settings.emplace_back();
-    for (RingSettings& each : settings)
+    return settings;
+}
+
+}  // namespace
+
+Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) {
+    for (RingSettings& each : with_default_ring(std::move(settings)))
         trackers_.emplace_back(std::move(each), start_time);
 }
 
 void Rings::configure(const std::vector<RingSettings>& settings, TimePoint now) {
     std::vector<Tracker> next;
-    for (const RingSettings& each : settings)
+    for (const RingSettings& each : with_default_ring(settings))
         if (const Tracker* known = find(each.name); known != nullptr && known->settings() == each)
             next.push_back(*known);
         else

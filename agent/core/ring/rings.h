@@ -10,12 +10,13 @@ namespace muster::ring {
 
 class Rings {
 public:
-    // Creates the default ring if `settings` is empty.
+    // Adds the built-in default_ring, unless `settings` has a ring of that name.
     // REQUIRES: the settings are valid, have distinct names and number at most max_rings.
     Rings(std::vector<RingSettings> settings, TimePoint start_time);
 
-    // Replaces the list of rings. A ring whose settings are the same keeps its state. Report all
-    // members again before the next tick(), which fills the new rings at once.
+    // Replaces the list of rings, and adds default_ring like the constructor. A ring whose settings
+    // are the same keeps its state. Report all members again before the next tick(), which fills
+    // the new rings at once.
     void configure(const std::vector<RingSettings>& settings, TimePoint now);
 
     // Reports a member's current state to every ring. `tags` is read only for Eligible and
@@ -34,7 +35,7 @@ public:
     void tick(TimePoint now, std::vector<Change>& ring_changes);
     TimePoint next_deadline() const;
 
-    // Returns the trackers in configuration order. Never empty.
+    // Returns the trackers in configuration order. A built-in default_ring comes last.
     const std::vector<Tracker>& all() const { return trackers_; }
     const Tracker* find(BytesView name) const;
     void check(TimePoint now) const;

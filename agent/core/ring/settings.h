@@ -16,13 +16,15 @@
 
 namespace muster::ring {
 
-inline constexpr std::size_t max_rings = 16;
+// The ring that every agent has, and that a request without a ring's name gets.
+inline constexpr char default_ring[] = "default";
+inline constexpr std::size_t max_rings = 16;  // not counting a built-in default_ring
 inline constexpr std::size_t max_ring_name_size = 64;
 inline constexpr std::uint32_t max_replicas = 64;
 inline constexpr Duration max_settle = std::chrono::minutes(1);
 
 struct RingSettings {
-    Bytes name = "default";
+    Bytes name = default_ring;
     cluster::Tags filter;  // required tag values; a missing tag counts as empty
     Placement placement;
     std::uint32_t replicas = 1;  // owners per key, unless the request specifies a number

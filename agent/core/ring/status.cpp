@@ -36,7 +36,7 @@ struct StatusBody {
 constexpr Field<StatusBody> status_fields[] = {
     field<&StatusBody::held>("Held", swim::AsList<max_held_names>{}),
     field<&StatusBody::held_more>("HeldMore"),
-    field<&StatusBody::rings>("Rings", swim::AsMap<max_rings, AsRecord<ring_fields>>{}),
+    field<&StatusBody::rings>("Rings", swim::AsMap<max_rings + 1, AsRecord<ring_fields>>{}),
 };
 
 // Subtracts the encoded size of an entry from `space`. Returns false if it does not fit.

@@ -376,7 +376,7 @@ TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
     TestSession conn(world.backend);
     const auto [line, words] = GENERATE(table<const char*, const char*>({
         {"{\"Command\":\"ring\",\"Ring\":\"c\"}",
-         "there is no ring 'c' in this agent's configuration (rings: a, b)"},
+         "there is no ring 'c' in this agent's configuration (rings: a, b, default)"},
         {"{\"Command\":\"ring-owners\",\"Keys\":7}", "Keys"},
         {"{\"Command\":\"ring-owners\",\"Keys\":[7]}", "Keys"},
         {"{\"Command\":\"ring-owners\",\"Keys\":[],\"N\":-1}", "N"},
@@ -396,8 +396,8 @@ TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
     CAPTURE(line);
     CHECK_THAT(conn.send(std::string(line) + "\n"), Contains(words));
     CHECK_FALSE(conn.link.finished);
-    // A request without a name selects the first configured ring.
-    CHECK_THAT(conn.send("{\"Command\":\"ring\"}\n"), Contains("\"Ring\":\"a\""));
+    // A request without a name selects the default ring, although it is not configured.
+    CHECK_THAT(conn.send("{\"Command\":\"ring\"}\n"), Contains("\"Ring\":\"default\""));
 }
 
 TEST_CASE("ring: a ring with too many points is an error") {

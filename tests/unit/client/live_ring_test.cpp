@@ -42,10 +42,11 @@ TEST_CASE("client::LiveRing: follows the agent's ring across a restart") {
     CHECK(first.owner("user:42") == "n1");
 }
 
-TEST_CASE("client::LiveRing: an empty name selects the agent's first ring") {
+TEST_CASE("client::LiveRing: an empty name selects the default ring") {
     Agent agent;
     ring::RingSettings jobs;
     jobs.name = "jobs";
+    jobs.filter = {{"role", "nobody"}};
     agent.backend.ring_views = ring::Rings({jobs}, TimePoint{});
     add_ring_members(agent, TimePoint(1s), {"n1"});
     agent.start();

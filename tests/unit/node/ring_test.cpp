@@ -68,9 +68,10 @@ TEST_CASE("Node: starts as a member of each ring whose filter it matches") {
     const NodeFixture a(given);
     CHECK(a.node.rings().find("web")->in_use()->members().size() == 1);
     CHECK(a.node.rings().find("db")->in_use()->members().empty());
-    CHECK(a.node.rings().find("default") == nullptr);
-    REQUIRE(a.ring_changes.size() == 1);
+    CHECK(a.node.rings().find("default")->in_use()->members().size() == 1);
+    REQUIRE(a.ring_changes.size() == 2);
     CHECK(a.ring_changes[0].ring == "web");
+    CHECK(a.ring_changes[1].ring == "default");
 }
 
 TEST_CASE("Node: a drain is announced, is saved, and zeroes the weight until cancelled") {

@@ -1,5 +1,5 @@
 // Commands that query rings and drain the agent. In every request, an empty ring name selects the
-// ring `default`, or else the first one.
+// ring `default`.
 #pragma once
 
 #include "agent/frontends/api/protocol/command.h"

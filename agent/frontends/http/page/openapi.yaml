@@ -103,7 +103,7 @@ paths:
     get:
       summary: Get a consistent-hash ring
       parameters:
-        - {name: ring, in: query, description: "Ring name; defaults to the ring `default`, or else the first ring", schema: {type: string}}
+        - {name: ring, in: query, description: "Ring name; defaults to the ring `default`", schema: {type: string}}
         - {name: at, in: query, description: "Return a past ring: a change number, a timestamp (RFC 3339), a date, a time of day or an age (10m)", schema: {type: string}}
       responses:
         "200": {description: The ring, content: {application/json: {schema: {$ref: "#/components/schemas/Ring"}}}}
@@ -112,7 +112,7 @@ paths:
     get:
       summary: Check which agents use the same ring; queries the cluster at most every 5 s
       parameters:
-        - {name: ring, in: query, description: "Ring name; defaults to the ring `default`, or else the first ring", schema: {type: string}}
+        - {name: ring, in: query, description: "Ring name; defaults to the ring `default`", schema: {type: string}}
       responses:
         "200": {description: Ring agreement, content: {application/json: {schema: {$ref: "#/components/schemas/RingStatus"}}}}
         default: {$ref: "#/components/responses/Refused"}
