@@ -276,7 +276,7 @@ private:
 class LiveRing {
 public:
     // Blocks until the first copy has arrived. `name` selects a [[ring]] in the agent's
-    // configuration. An empty name selects the ring `default`, or else the first ring.
+    // configuration. An empty name selects the ring `default`.
     explicit LiveRing(std::string name = {}, const Options& options = {});
     LiveRing(LiveRing&&) noexcept;
     LiveRing& operator=(LiveRing&&) noexcept;
