@@ -291,8 +291,8 @@ private:
 void add_render_command(CommandTable& table) {
     table.add<RenderTemplate>(
         {"render", Topic::Services, "Keep a file in step with the cluster",
-         "render ansible.mustache --escape line --status 'alive|leaving|left|failed'\n"
-         "render hosts.mustache --status 'alive|leaving|left|failed' --write hosts --watch",
+         "render ansible.mustache --escape line\n"
+         "render hosts.mustache --write hosts --watch",
          "A template sees the members self and leader, the list members, and the lists of "
          "instances services and services.NAME. For example: {{#members}}{{addr}} {{name}} "
          "{{/members}}\n\n"
@@ -304,7 +304,8 @@ void add_render_command(CommandTable& table) {
          "whose value is one IP address. Every entry of a list has first and last. kv.KEY is a "
          "shared setting, and kv lists them like tags. Any other field is an error. A field that "
          "is true or false, such as alive, works only as a section.\n\n"
-         "Without --status, members includes those that have failed, but not those that have left. "
+         "Without --status, members includes those that have failed or left. {{#alive}} omits "
+         "them. "
          "--member, --tag and --exclude-drained also select the instances.\n\n"
          "With --watch, FILE keeps its members while the agent is down, restarting or cut off. CMD "
          "runs at most once a second, and is retried until it succeeds."});

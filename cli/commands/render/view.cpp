@@ -28,7 +28,7 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
     const auto by_host =
         api::MemberFilter::compile({.name = request.name, .tags = request.tags}, full);
     const auto by_status = api::MemberFilter::compile(
-        {.status = request.status.empty() ? "alive|leaving|failed" : request.status}, full);
+        {.status = request.status.empty() ? "alive|leaving|left|failed" : request.status}, full);
     if (!by_host || !by_status)
         return (by_host ? by_status : by_host).error();
 

@@ -27,8 +27,9 @@ struct ClusterView {
 
 // Self and the leader are never filtered out.
 struct ViewFilter {
-    // Without a status, it omits the members that have left. The status does not apply to
-    // instances, because one on a held-out member may be the last that works.
+    // Without a status, it keeps the members that have failed or left, which may be rebooting. The
+    // status does not apply to instances, because one on a held-out member may be the last that
+    // works.
     api::FilterRequest members = {};
     bool exclude_drained = false;
     bool healthy = false;  // only healthy instances

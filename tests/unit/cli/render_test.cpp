@@ -186,7 +186,8 @@ TEST_CASE("ClusterView: filters select members and instances, but never this mem
     CHECK(rendered(source, members, working) == "a:abc:b");
     members[1].status.text = "failed";
     members[2].status.text = "left";
-    CHECK(rendered("{{#members}}{{name}}{{/members}}", members) == "ab");
+    CHECK(rendered("{{#members}}{{name}}{{/members}}", members) == "abc");
+    CHECK(rendered("{{#members}}{{#alive}}{{name}}{{/alive}}{{/members}}", members) == "a");
     CHECK(rendered("{{#members}}{{name}}{{/members}}", members, working) == "a");
 }
 
