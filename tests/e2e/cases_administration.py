@@ -16,7 +16,7 @@ from harness.waiting import check, check_equal, holds_for, wait_until
 
 
 @case(budget=120, needs="muster")
-def an_eviction_survives_a_restore_and_is_undone_only_with_a_warning(run):
+def an_eviction_survives_a_restore_and_is_undone_only_on_request(run):
     first, second = new_agents(run.cluster(), 2, rpc=False)
     admin = form_enrolled([first, second])
     backup = back_up(first)
@@ -31,7 +31,11 @@ def an_eviction_survives_a_restore_and_is_undone_only_with_a_warning(run):
 
     check_equal(admin.run(first, "invite", second.name, "--unless-evicted", code=1).stdout, "", "the refused identity")
     check_equal(admin.run(first, "invite", "new", "--unless-evicted").stderr, "", "the invitation of a new host")
-    check("was evicted" in admin.run(first, "invite", second.name).stderr, "the warning")
+    refused = admin.run(first, "invite", second.name, code=1)
+    check(not refused.stdout and "add --readmit" in refused.stderr, f"the refusal: {refused}")
+    check(second.name not in states(first), "the refused invitation has listed the host")
+    identity = admin.run(first, "invite", second.name, "--readmit").stdout
+    check_equal(admin.run(first, "invite", second.name).stdout, identity, "a repeated invitation")
     check("host-readmitted" in succeeds(first, "history", "--format=json").stdout, "the history")
 
 

@@ -639,8 +639,8 @@ def resolved(w):
 
 @case("init, invite and enrol form an encrypted cluster without an edited file, and evict removes a host")
 def enrolled(w):
-    def enrol(machine, *options):
-        machine.write("/root/identity", w.m1.run("muster", "invite", machine.name), 0o600)
+    def enrol(machine, *options, readmit=()):
+        machine.write("/root/identity", w.m1.run("muster", "invite", machine.name, *readmit), 0o600)
         machine.run("sh", "-c", f"muster enrol {' '.join(options)} < /root/identity")
 
     for each in w.machines:  # in turn, as above
@@ -657,7 +657,7 @@ def enrolled(w):
     wait_until("m3 is pruned", lambda: seen(w.m2, "m3") == "unknown")
     w.m1.run("systemctl", "stop", "musterd")
     w.m1.run("systemctl", "start", "musterd")
-    enrol(w.m3, "--force")
+    enrol(w.m3, "--force", readmit=["--readmit"])
     w.m3.run("systemctl", "restart", "musterd")
     for each in w.machines:
         each.run("muster", "wait", "--members", "3", "--timeout", "30s")

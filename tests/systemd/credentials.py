@@ -49,8 +49,8 @@ def restart(*hosts):
         host.run("systemctl", "restart", "musterd")
 
 
-def enrol(host, inviter, name, options=""):
-    host.write("/root/identity", inviter.run("muster", "invite", name), 0o600)
+def enrol(host, inviter, name, options="", readmit=()):
+    host.write("/root/identity", inviter.run("muster", "invite", name, *readmit), 0o600)
     shell(host, f"muster enrol {options} </root/identity")
 
 
@@ -120,7 +120,7 @@ def invited_host(container, ordinary):
     restart(container)
     expect_cluster(container, ordinary)
     ordinary.run("muster", "evict", "m1", "--yes")
-    enrol(container, ordinary, "m1", "--force")
+    enrol(container, ordinary, "m1", "--force", ["--readmit"])
     restart(container)
     expect_cluster(container, ordinary)
 

@@ -87,8 +87,10 @@ public:
         flags.argument("NAME", name_, "the new host's member name")
             .required()
             .check(check_host_name);
-        flags.toggle("--unless-evicted", unless_evicted_,
-                     "fail instead of readmitting an evicted host");
+        flags.toggle("--readmit", readmit_, "admit the host even if it was evicted");
+        flags.toggle("--unless-evicted", unless_evicted_, "has no effect: this is the default")
+            .excludes("--readmit")
+            .is_hidden = true;
         declare_admin_key(flags, admin_key_);
     }
 
@@ -133,12 +135,10 @@ private:
         while (Clock::now() < give_up) {
             const auto& all = admin.status().hosts;
             Result<void> result;
-            if (admin.contents().is_evicted(name_) && unless_evicted_)
-                return Error{name_ + " was evicted (to readmit it, omit --unless-evicted)"};
-            if (admin.contents().is_evicted(name_)) {
-                context.warn("warning: " + name_ +
-                             " was evicted, and this identity readmits it (to undo that, run "
-                             "`muster evict`; in automation, add --unless-evicted)");
+            if (admin.contents().is_evicted(name_) && !readmit_) {
+                return Error{name_ +
+                             " was evicted (to admit it again, add --readmit, and follow \"Readmit "
+                             "a host\" in security.md)"};
             }
             if (!admin.contents().is_listed(name_)) {
                 const auto published =
@@ -182,6 +182,7 @@ private:
 
     std::string name_;
     std::string admin_key_ = default_admin_key;
+    bool readmit_ = false;
     bool unless_evicted_ = false;
 };
 
@@ -202,7 +203,7 @@ void add_host_commands(CommandTable& table) {
          "invite n2 | ssh n2 muster enrol\ninvite n2 > n2.identity",
          "The identity is a lasting secret: whoever has it can join as NAME until NAME is "
          "evicted. Repeating the command changes nothing, and prints an identity with the same "
-         "secret. Inviting an evicted name readmits it with a new secret, and prints a warning. At "
+         "secret. An evicted name is refused without --readmit, which gives it a new secret. At "
          "most 256 hosts can be listed.\n\n"
          R"(JSON: {"name":"n2", "identity":"muster-identity-1:..."})"});
     add_enrol_command(table);

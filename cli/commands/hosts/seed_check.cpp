@@ -56,7 +56,8 @@ Result<void> check_with_seeds(const Context& context, const hosts::Identity& ide
         return Error{"the host list at " + refused_by->to_string() +
                      " does not include this identity: '" + identity.name +
                      "' was evicted, or the list was replaced (run `muster invite " +
-                     shell_argument(identity.name) + "` again, and enrol with its output)"};
+                     shell_argument(identity.name) +
+                     "` again, with --readmit if it was evicted, and enrol with its output)"};
     }
     if (!identity.seeds.empty()) {
         context.warn(

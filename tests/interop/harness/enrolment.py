@@ -36,7 +36,12 @@ class Admin:
         return succeeds(via, *arguments, f"--admin-key={self.key}", code=code, input="")
 
     def invite(self, via, name) -> str:
-        return self.run(via, "invite", name).stdout
+        """Readmits an evicted name by the error's advice. Older programs have no such option, and need none."""
+        done = via.cli("invite", name, f"--admin-key={self.key}", timeout=90, input="")
+        if "add --readmit" in done.stderr:
+            return self.run(via, "invite", name, "--readmit").stdout
+        check_equal(done.returncode, 0, f"the exit code of the invitation of {name} on {via}: {done.stderr}")
+        return done.stdout
 
     def enrol(self, via, agent, *arguments):
         succeeds(agent, "enrol", f"--identity={identity_of(agent)}", *arguments, input=self.invite(via, agent.name))
