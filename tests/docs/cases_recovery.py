@@ -6,7 +6,7 @@ import json
 import re
 
 from harness.waiting import check, check_equal, holds_for
-from recipes import block, impatient, paste, scene, text_after
+from recipes import block, paste, scene, text_after
 
 KEYRING = "/var/lib/muster/keyring"
 VOTER_FILE = "/etc/muster/conf.d/voter.toml"
@@ -396,13 +396,13 @@ def a_new_voter_waits_for_one_that_has_failed_until_it_is_pruned(hosts):
 # ---- The rotation of a shared key ----
 
 def rotate_while_a_host_is_down(hosts, status):
-    """The page's block must change nothing. Returns the exit code of a rotation without that block's check."""
+    """The page's block must change nothing. Returns its exit code."""
     share_a_keyring(hosts)
     first = keys(hosts, "n1")
     take_down(hosts, "n3", status)
-    check(paste(hosts, "n1", impatient(block("security.md", "Rotate a shared key")))[0] != 0, "the block succeeded")
+    code = paste(hosts, "n1", block("security.md", "Rotate a shared key"))[0]
     check_equal(keys(hosts, "n1"), first, "the keys")
-    return hosts.run("n1", "muster keys rotate")[0]
+    return code
 
 
 @scene("place 3 empty")
@@ -417,8 +417,9 @@ def a_rotation_stops_for_a_host_that_has_failed(hosts):
 
 
 @scene("place 3 empty")
-def a_rotation_locks_out_a_host_that_has_left_until_it_gets_the_keyring(hosts):
-    check_equal(rotate_while_a_host_is_down(hosts, "left"), 0, "the exit code of the rotation")
+def a_forced_rotation_locks_out_a_host_that_has_left_until_it_gets_the_keyring(hosts):
+    check_equal(rotate_while_a_host_is_down(hosts, "left"), 3, "the exit code of the rotation")
+    follow(hosts, "n1", block("security.md", "Rotate a shared key", "--force"))
     check_locked_out(hosts, "n3")
     hosts.until("n1", "(muster doctor || true) | grep 'cannot be decrypted'")
     give_the_current_keyring(hosts, "n3")

@@ -7,6 +7,7 @@
 #include "cli/commands/keys/fingerprint.h"
 #include "cli/commands/keys/key_requests.h"
 #include "cli/commands/keys/keygen.h"
+#include "cli/flag_set.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -17,7 +18,8 @@ class RotateKeys final : public ClientCommand {
 public:
     void declare(FlagSet& flags) override {
         flags.toggle("--resume", resume_, "continue an unfinished rotation");
-        flags.toggle("--force", force_, "do not wait for members that do not respond");
+        flags.toggle("--force", force_,
+                     "do not wait for members that do not respond or have just left");
         flags.toggle("--show", show_, "print the new key if a host needs it, and always in JSON");
         flags
             .option("--to", "FINGERPRINT", to_fingerprint_,
@@ -54,6 +56,14 @@ private:
                                      : "removing the old key";
     }
 
+    static std::string postponed_text(std::span<const Bytes> left) {
+        return "stopped: " + name_list(left) + " left in the last " +
+               std::to_string(reboot_time.count()) +
+               " minutes, and may be rebooting. Nothing was changed.\n"
+               "A rotation would lock out each such host. Wait for it to return, remove it with\n"
+               "`muster force-leave --prune`, or add --force.\n";
+    }
+
     Result<ExitStatus> rotate(const Context& context, Client& client);
     Result<void> perform(const Context& context, Client& client, Kind step);
     std::string done_text(std::span<const Bytes> skipped, std::span<const Bytes> absent) const;
@@ -88,6 +98,14 @@ Result<ExitStatus> RotateKeys::rotate(const Context& context, Client& client) {
         const Result<Bytes> from = begin_rotation(*members);
         if (!from)
             return from.error();
+        const Result<api::MembersReply> list = client.members();
+        if (!list)
+            return list.error();
+        if (const auto left = recently_left(*list, Duration(wall_now()));
+            !left.empty() && !force_) {
+            report(context, postponed_text(left), "stopped", left);
+            return ExitStatus::NotReached;
+        }
         rotation_ = {*from, make_successor(*from, random_key)};
     }
     warn_of_lockout(context, absent_members(*members, force_), "by a rotation");
@@ -175,7 +193,8 @@ std::string RotateKeys::stopped_text(const NextStep& step) const {
            (step.kind == Kind::Wait
                 ? "An enrolled member sends no key list. In that case, enrol this host too.\n"
                 : "") +
-           "Repair each member named above, or remove it with `muster force-leave`. Then run:\n"
+           "Repair each member named above, or remove it with `muster force-leave --prune`. Then "
+           "run:\n"
            "    muster keys rotate --resume\n";
 }
 
@@ -209,9 +228,9 @@ void add_rotate_command(CommandTable& table) {
          "stops early. Any member can then resume it. Run one rotation at a time.\n\n"
          "A stopped rotation names the members that did not confirm, which may have failed. It "
          "does not roll back, and all members can still communicate. --force cuts off those that "
-         "do not respond, and prints how to give them the new key. A member that has left, as "
-         "during a reboot, or is no longer listed does not stop the rotation. It cannot rejoin "
-         "until you give it the new key.\n\n"
+         "do not respond, and prints how to give them the new key. A rotation does not begin "
+         "within 15 minutes after a member has left, because it may be rebooting. A member that "
+         "has been away for longer cannot rejoin until you give it the new key.\n\n"
          "--to is needed only for a key that this command did not generate. The JSON has "
          "one line per step, and --show adds `key`.\n\n"
          R"(JSON: {"step":"install", "from":"1a2b3c4d", "to":"5e6f7a8b", "waiting":[]})"});

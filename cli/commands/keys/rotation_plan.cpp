@@ -92,6 +92,17 @@ std::vector<Bytes> absent_members(std::span<const MemberKeys> members, bool with
     return names;
 }
 
+std::vector<Bytes> recently_left(const api::MembersReply& list, Duration wall_time) {
+    std::vector<Bytes> names;
+    for (const api::MemberInfo* member : api::by_name(list.members)) {
+        if (member->status == api::MemberStatus::Left && member->since_ns &&
+            Duration(*member->since_ns) > wall_time - reboot_time) {
+            names.push_back(member->name);
+        }
+    }
+    return names;
+}
+
 std::string unencrypted_notice(std::span<const MemberKeys> members) {
     // Serf's protocol fixes this error text.
     const auto may_encrypt = [](const MemberKeys& member) {

@@ -8,6 +8,7 @@
 // state, so any host can resume it at any time.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <span>
 #include <string>
@@ -42,6 +43,12 @@ std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::Ke
 // Returns the members that have left or were reaped. A rotation does not wait for them, although
 // they may return, for example after a reboot. `with_failed` adds the failed members.
 std::vector<Bytes> absent_members(std::span<const MemberKeys> members, bool with_failed = false);
+
+// A member that has left this recently is probably rebooting.
+inline constexpr std::chrono::minutes reboot_time{15};
+// Returns the members that left within reboot_time before `wall_time`. A rotation does not begin
+// while there are any, because it would lock them out.
+std::vector<Bytes> recently_left(const api::MembersReply& list, Duration wall_time);
 
 // Returns advice if all live members report that encryption is off, or else an empty string.
 std::string unencrypted_notice(std::span<const MemberKeys> members);

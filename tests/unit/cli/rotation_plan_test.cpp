@@ -250,3 +250,17 @@ TEST_CASE("fingerprint: hashes the key's bytes") {
     CHECK_FALSE(follows(key('B'), key('A')));
     CHECK_FALSE(follows("no key", key('A')));
 }
+
+TEST_CASE("recently_left: names only the members that left within the time of a reboot") {
+    constexpr Duration now = std::chrono::hours(1000);
+    const auto member = [&](const char* name, api::MemberStatus status, int minutes_ago) {
+        const Duration since = now - std::chrono::minutes(minutes_ago);
+        return api::MemberInfo{.name = name, .status = status, .since_ns = since.count()};
+    };
+    const api::MembersReply list{
+        .members = {member("rebooting", api::MemberStatus::Left, 14),
+                    member("retired", api::MemberStatus::Left, 16),
+                    member("joined", api::MemberStatus::Alive, 1),
+                    {.name = "listed by Serf", .status = api::MemberStatus::Left}}};
+    CHECK(recently_left(list, now) == std::vector<Bytes>{"rebooting"});
+}
