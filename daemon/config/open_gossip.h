@@ -1,6 +1,7 @@
 // The rule that no agent runs open by accident. An agent that has neither a key nor an identity
-// accepts any host that reaches its port. It therefore starts only if it gossips on loopback alone,
-// or if allow_unencrypted is set. Pure: all reads go through Environment.
+// accepts any host that reaches its port. It therefore starts only if allow_unencrypted is set, or
+// if it gossips on loopback alone and no variable for a key is empty. Pure: all reads go through
+// Environment.
 #pragma once
 
 #include <string>

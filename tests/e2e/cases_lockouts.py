@@ -19,6 +19,7 @@ def a_lost_key_variable_stops_the_start_also_after_a_restore(run):
     backup = back_up(agent)
     agent.kill()
     check("no encryption key" in refusal_beyond_loopback(with_variables(agent, MUSTER_ENCRYPT_KEY="")), "the cause")
+    check("MUSTER_ENCRYPT_KEY is empty" in refusal(agent), "the cause on loopback")
     shutil.rmtree(data_of(agent))
     check_equal(restore(with_variables(agent), backup).returncode, 0, "the exit code of the restore")
     check("no encryption key" in refusal_beyond_loopback(agent), "the cause after the restore")

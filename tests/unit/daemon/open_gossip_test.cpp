@@ -155,3 +155,20 @@ TEST_CASE("open gossip: --validate knows the service's credentials") {
     host.files["/etc/credstore/musterd." + name] = host.files["/identity"];
     CHECK(host.warning(service).empty());
 }
+
+TEST_CASE(
+    "Open gossip: an empty variable for a key stops an agent on loopback, unless it has another") {
+    const std::string name =
+        GENERATE("MUSTER_ENCRYPT_KEY", "MUSTER_KEYRING", "MUSTER_KEYRING_FILE", "MUSTER_IDENTITY");
+    KeyedHost host;
+    host.variables = {{name, ""}};
+    const std::string loopback = "--bind=127.0.0.1";
+    CHECK(host.refusal({loopback}).contains(name + " is empty"));
+    CHECK(host.warning({loopback}).contains(name + " is empty"));
+    for (const char* other : {"--keyring=/ring", "--identity=/identity", "--allow-unencrypted"}) {
+        CHECK(host.refusal({loopback, other}).empty());
+        CHECK(host.warning({loopback, other}).empty());
+    }
+    host.variables.clear();
+    CHECK(host.refusal({loopback}).empty());
+}
