@@ -34,6 +34,7 @@ public:
                    std::vector<api::ConfigEntry> entries, cluster::Tags tags, Rings rings);
 
     const std::vector<api::ConfigEntry>& configuration() const override { return entries_; }
+    const cluster::Tags& configured_tags() const override { return configured_tags_; }
     // Also logs the outcome, because a reload by signal has no client to reply to.
     void reload(ReloadDone done) override;
     void check_files(NotesDone done) override;

@@ -308,6 +308,17 @@ struct ChangeTags final : ClientCommand {
     }
 };
 
+struct ResetTags final : MusterdCommand {
+    api::TagsRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("KEY", request.reset, "the key of a tag to reset").required();
+    }
+    ExitStatus run_with(const Context& context, Client& client) override {
+        return context.show(client.call(commands::tags, request), own_tags_text);
+    }
+};
+
 struct ListTags final : Command {
     ExitStatus run(const Context& context) override {
         Result<api::StatsReply> stats = context.request(commands::stats);
@@ -467,17 +478,21 @@ void add_member_commands(CommandTable& table) {
         {"tags", Topic::Members, "List or change this agent's tags", "tags\ntags set role=web"});
     table.add<ListTags>({"tags list", Topic::Members, "List the tags", "tags list",
                          R"(JSON: {"tags": {"role":"web"}})"});
-    table.add<ChangeTags, true>({"tags set", Topic::Members, "Add or change tags",
-                                 "tags set role=web zone=eu-1",
-                                 "Prints all resulting tags. With a data directory, the change "
-                                 "survives a restart, unless you edit that tag in the "
-                                 "configuration.\n\n"
-                                 R"(JSON: {"tags": {"role":"web"}, "index":42})"});
-    table.add<ChangeTags, false>({"tags remove", Topic::Members, "Remove tags", "tags remove zone",
-                                  "Prints all resulting tags. With a data directory, a configured "
-                                  "tag stays removed until you edit it in the configuration.\n\n"
-                                  R"(JSON: {"tags": {"role":"web"}, "index":42})"});
+    table.add<ChangeTags, true>(
+        {"tags set", Topic::Members, "Add or change tags", "tags set role=web zone=eu-1",
+         "Prints all resulting tags. With a data directory, the change "
+         "survives a restart, until you reset that tag or edit it in the configuration.\n\n"
+         R"(JSON: {"tags": {"role":"web"}, "index":42})"});
+    table.add<ChangeTags, false>(
+        {"tags remove", Topic::Members, "Remove tags", "tags remove zone",
+         "Prints all resulting tags. With a data directory, a configured "
+         "tag stays removed until you reset it or edit it in the configuration.\n\n"
+         R"(JSON: {"tags": {"role":"web"}, "index":42})"});
     table.add_alias("delete");
+    table.add<ResetTags>(
+        {"tags reset", Topic::Members, "Return tags to their configured values", "tags reset role",
+         "Removes a tag that the configuration does not have. Prints all resulting tags.\n\n"
+         R"(JSON: {"tags": {"role":"web"}, "index":42})"});
     table.add<EstimateRtt>(
         {"rtt", Topic::Diagnostics, "Estimate the round-trip time between two members", "rtt web-1",
          "The estimate comes from network coordinates, not from a new measurement.\n\n"

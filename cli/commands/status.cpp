@@ -188,6 +188,8 @@ struct ShowConfig final : Command {
                                                              : entry.where;
             rows.push_back({printable(entry.key),
                             entry.value.empty() ? "-" : printable(entry.value), printable(source)});
+            if (!entry.at_run_time.empty())
+                rows.back().back() += " (" + printable(entry.at_run_time) + " at run time)";
         }
         return context.print(render_table(rows));
     }
@@ -223,13 +225,14 @@ void add_status_commands(CommandTable& table) {
          "Lists the changes that were applied and those that need a restart. If the "
          "configuration is invalid, the agent keeps its current one.\n\n"
          R"(JSON: {"changed":["..."], "needs_restart":[]})"});
-    table.add<ShowConfig>({"config", Topic::Agent,
-                           "Show the loaded configuration and each value's source", "config",
-                           "The source is default, profile, file, environment or flag. Secrets are "
-                           "hidden, and only full access sees the arguments of commands. A "
-                           "reloaded value that needs a restart is not shown.\n\n"
-                           R"(JSON: {"key":"bind", "value":"0.0.0.0:7946", "source":"file", )"
-                           R"("where":"/etc/muster/musterd.toml:3"})"});
+    table.add<ShowConfig>(
+        {"config", Topic::Agent, "Show the loaded configuration and each value's source", "config",
+         "The source is default, profile, file, environment or flag. Secrets are "
+         "hidden, and only full access sees the arguments of commands. A "
+         "reloaded value that needs a restart is not shown. A tag that `muster tags` has changed "
+         "or removed is marked, in JSON with the key at_run_time.\n\n"
+         R"(JSON: {"key":"bind", "value":"0.0.0.0:7946", "source":"file", )"
+         R"("where":"/etc/muster/musterd.toml:3"})"});
     table.add<ShowVersion>(
         {"version", Topic::Agent, "Print the version of this program", "version",
          "If it was built from a git checkout, the commit goes to standard error. An "

@@ -24,6 +24,7 @@ public:
     std::string outbox_failure;
     Result<ReloadReply> reloaded = ReloadReply{};
     std::vector<ConfigEntry> entries;
+    cluster::Tags tags_in_file;
 
     // ---- inspected by the test ----
     std::vector<std::string> calls;  // "replay HOOK SEQ", ...
@@ -50,6 +51,7 @@ public:
     void reload(ReloadDone done) override;
     void check_files(NotesDone done) override { done({}); }
     const std::vector<ConfigEntry>& configuration() const override;
+    const cluster::Tags& configured_tags() const override { return tags_in_file; }
 };
 
 }  // namespace muster::api

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/core/cluster/tags/tags.h"
 #include "agent/frontends/api/protocol/status.h"
 #include "swim/base/result.h"
 
@@ -19,6 +20,8 @@ public:
 
     // Returns the configuration in effect, without secrets.
     virtual const std::vector<ConfigEntry>& configuration() const = 0;
+    // Returns the tags of that configuration, which changes at run time can override.
+    virtual const cluster::Tags& configured_tags() const = 0;
     // Reads the configuration again and applies what can change at run time. Calls `done` at once
     // or later.
     virtual void reload(ReloadDone done) = 0;

@@ -118,8 +118,15 @@ TagsReply current_tags(const MemberBackend& members) {
     return {members.index(), members.tags()};
 }
 
-void set_tags(MemberBackend& members, const TagsRequest& request, const Call<TagsReply>& call) {
+void set_tags(Backend& backend, const TagsRequest& request, const Call<TagsReply>& call) {
+    MemberBackend& members = backend.members;
     cluster::Tags tags = members.tags();
+    const cluster::Tags& configured = backend.config.configured_tags();
+    for (const Bytes& key : request.reset)
+        if (const auto tag = configured.find(key); tag != configured.end())
+            tags[key] = tag->second;
+        else
+            tags.erase(key);
     for (const Bytes& key : request.remove)
         tags.erase(key);
     for (const auto& [key, value] : request.set)
@@ -155,7 +162,7 @@ void add_member_handlers(Router& router, Backend& backend) {
     router.add(commands::leave, leave_cluster, members);
     router.add(commands::force_leave, force_leave, members).acts_at_once = true;
     router.add(commands::release_hold, release_hold, members).acts_at_once = true;
-    router.add(commands::tags, set_tags, members).error_body =
+    router.add(commands::tags, set_tags, backend).error_body =
         [&members](format::Encoding encoding) { return encode(current_tags(members), encoding); };
     router.add(commands::get_coordinate, get_coordinate, members);
     router.add(commands::coordinates, list_coordinates, members);

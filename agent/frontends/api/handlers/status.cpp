@@ -2,7 +2,9 @@
 
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/protocol/old_voters.h"
+#include "agent/platform/format/escape.h"
 #include "agent/platform/format/secrets.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::api {
 
@@ -79,17 +81,47 @@ void report_findings(Backend& backend, NoBody, const Call<DoctorReply>& call) {
     }));
 }
 
-void report_config(ConfigBackend& config, NoBody, const Call<ConfigReply>& call) {
-    ConfigReply reply{config.configuration()};
+// Returns what has happened at run time to each configured tag that is not in effect.
+format::TextMap overridden_tags(const Backend& backend) {
+    const cluster::Tags& current = backend.members.tags();
+    format::TextMap overridden;
+    for (const auto& [key, value] : backend.config.configured_tags())
+        if (const auto tag = current.find(key); tag == current.end())
+            overridden[key] = "removed";
+        else if (tag->second != value)
+            overridden[key] = "changed to \"" + format::printable(tag->second) + "\"";
+    return overridden;
+}
+
+void report_config(Backend& backend, NoBody, const Call<ConfigReply>& call) {
+    ConfigReply reply{backend.config.configuration()};
     for (ConfigEntry& entry : reply.entries)
         if (!call.caller().may_write() && !entry.reader_value.empty())
             entry.value = entry.reader_value;
+    for (const auto& [key, change] : overridden_tags(backend)) {
+        const auto entry =
+            std::ranges::find(reply.entries, format::printable("tag." + key), &ConfigEntry::key);
+        if (entry != reply.entries.end())
+            entry->at_run_time = change;
+    }
     call.reply(reply);
 }
 
-void reload_config(ConfigBackend& config, NoBody, const Call<ReloadReply>& call) {
-    config.reload(
-        call.then([call](const Result<ReloadReply>& reloaded) { call.finish(reloaded); }));
+std::string override_warning(const Bytes& key, const std::string& change) {
+    return "the configured tag \"" + format::printable(key) + "\" was " + change +
+           " at run time (to undo that, run `muster tags reset " +
+           format::printable(shell_argument(key)) + "`)";
+}
+
+void reload_config(Backend& backend, NoBody, const Call<ReloadReply>& call) {
+    backend.config.reload(call.then([&backend, call](const Result<ReloadReply>& reloaded) {
+        if (!reloaded)
+            return call.finish(reloaded);
+        ReloadReply reply = *reloaded;
+        for (const auto& [key, change] : overridden_tags(backend))
+            reply.warnings.push_back(override_warning(key, change));
+        call.reply(reply);
+    }));
 }
 
 }  // namespace
@@ -100,8 +132,8 @@ void add_status_handlers(Router& router, Backend& backend) {
             return encode_stats({}, {}, backend.members.index(), encoding);
         };
     router.add(commands::doctor, report_findings, backend);
-    router.add(commands::config, report_config, backend.config);
-    router.add(commands::reload, reload_config, backend.config);
+    router.add(commands::config, report_config, backend);
+    router.add(commands::reload, reload_config, backend);
 }
 
 }  // namespace muster::api

@@ -101,12 +101,16 @@ struct ConfigEntry {
     std::string where = {};   // "FILE:LINE", the variable or the flag; "" for a default
     // If not empty, clients without full access get this as `value`. It is never sent itself.
     std::string reader_value = {};
+    // How `muster tags` has overridden a configured tag: "changed to VALUE" or "removed".
+    std::string at_run_time = {};
 
     Fields fields() {
-        return {{"Key", "key", key},
-                {"Value", "value", value},
-                {"Source", "source", source},
-                {"Where", "where", where}};
+        return {
+            {"Key", "key", key},
+            {"Value", "value", value},
+            {"Source", "source", source},
+            {"Where", "where", where},
+            {"AtRunTime", "at_run_time", at_run_time, Field::OmitIfEmpty | Field::JsonOmitIfEmpty}};
     }
     bool operator==(const ConfigEntry&) const = default;
 };
@@ -121,7 +125,7 @@ struct ConfigReply {
 struct ReloadReply {
     std::vector<std::string> changed = {};        // now in effect
     std::vector<std::string> needs_restart = {};  // in effect only after a restart
-    std::vector<std::string> warnings = {};       // about skipped files and doubtful filters
+    std::vector<std::string> warnings = {};       // about skipped files, doubtful filters and tags
 
     Fields fields() {
         return {{"Changed", "changed", changed},
