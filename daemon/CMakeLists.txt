@@ -20,6 +20,7 @@ add_library(muster_daemon STATIC
     config/provide_tables.cpp
     config/ring_tables.cpp
     config/secret_files.cpp
+    config/secret_values.cpp
     config/service_access.cpp
     config/spec_warnings.cpp
     config/table_reader.cpp

@@ -31,7 +31,7 @@ Bytes hide_secrets(const CheckSpec& spec, BytesView text) {
     for (const auto& [name, value] : spec.environment)
         secrets.emplace_back(value);
     for (const auto& [name, value] : spec.headers) {
-        if (format::keyword(name) == "host")
+        if (!format::is_secret_header(name))
             continue;
         secrets.emplace_back(value);
         // A server may quote only the token of "Bearer TOKEN", or the value of one cookie.

@@ -6,11 +6,12 @@
 #include <charconv>
 #include <utility>
 
+#include "agent/platform/format/input.h"
+
 namespace muster::format {
 
 namespace {
 
-constexpr std::size_t min_secret_size = 4;
 constexpr BytesView quoting_characters = "'\"\\$";
 constexpr BytesView word_separators = " \t\n";
 constexpr BytesView shell_escape_letters = "abeEfnrtv";
@@ -98,6 +99,10 @@ TextRange with_outer_quoting(TextRange range, BytesView secret, BytesView text) 
 }
 
 }  // namespace
+
+bool is_secret_header(BytesView name) {
+    return keyword(name) != "host";
+}
 
 std::vector<Bytes> hide_arguments(std::vector<Bytes> command) {
     if (command.size() > 1) {
