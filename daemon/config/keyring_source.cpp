@@ -5,6 +5,7 @@
 
 #include "agent/storage/store/host_list_file.h"
 #include "agent/storage/store/marker.h"
+#include "agent/storage/store/stored_files.h"
 #include "swim/base/lookup.h"
 #include "swim/wire/digest.h"
 
@@ -116,6 +117,15 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
     return {};
 }
 
+// Returns true if the start will find a spare copy of the missing host list.
+bool has_spare_list(const AgentConfig& agent, const Environment& environment) {
+    const std::string path = agent.data_dir + "/" + store::files::spare_hosts;
+    if (!environment.has_file(path))
+        return false;
+    const Result<std::string> spare = environment.read_file(path);
+    return spare && hosts::choose_spare_list({}, *spare, {}, agent.node.identity->host_key);
+}
+
 }  // namespace
 
 std::string credential_path(const Environment& environment, const char* name) {
@@ -153,8 +163,10 @@ Result<void> find_keys(Settings& settings, const Environment& environment) {
     const std::string own_file = agent.data_dir + file_name;
     if (agent.keyring_file.empty())
         agent.keyring_file = own_file;
-    if (!environment.has_file(agent.data_dir + store::host_list_name))
+    if (!environment.has_file(agent.data_dir + store::host_list_name) &&
+        !has_spare_list(agent, environment)) {
         return result;
+    }
     // The other sources may hold a key that an evicted host knows.
     const Result<swim::Keyring> stored = environment.read_keyring(own_file);
     agent.keyring = stored ? *stored : swim::Keyring();
