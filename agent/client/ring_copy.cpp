@@ -3,29 +3,12 @@
 #include <utility>
 #include <vector>
 
+#include "agent/frontends/api/protocol/exported_ring.h"
+
 namespace muster::client {
 
-namespace {
-
-ring::SharedMembers members_of(const api::RingExportReply& exported) {
-    const bool uses_vnodes = exported.algorithm == ring::to_string(ring::Algorithm::Vnodes);
-    const ring::Placement function{
-        uses_vnodes ? ring::Algorithm::Vnodes : ring::Algorithm::Rendezvous,
-        static_cast<std::uint32_t>(exported.vnodes)};
-    std::vector<ring::Member> members;
-    members.reserve(exported.members.size());
-    for (const api::RingExportReply::Member& member : exported.members) {
-        members.push_back({.name = member.name,
-                           .weight = static_cast<std::uint32_t>(member.weight),
-                           .zone = member.zone});
-    }
-    return std::make_shared<const ring::MemberSet>(function, std::move(members));
-}
-
-}  // namespace
-
 Result<RingCopy> copy_ring(const api::RingExportReply& exported, const RingCopy& before) {
-    ring::SharedMembers set = members_of(exported);
+    ring::SharedMembers set = api::members_of(exported);
     if (ring::fingerprint_text(set->fingerprint()) != exported.fingerprint) {
         return muster::Error{"cannot reproduce the agent's ring '" + exported.ring +
                              "' (this library may be older than the agent)"};
