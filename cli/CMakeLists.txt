@@ -37,6 +37,7 @@ add_library(muster_cli STATIC
     commands/render/template_data.cpp
     commands/render/view.cpp
     commands/ring.cpp
+    commands/ring_snapshot.cpp
     commands/run.cpp
     commands/services/attacher.cpp
     commands/services/output_file.cpp
@@ -70,6 +71,7 @@ add_library(muster_cli STATIC
     context.cpp
     flag_set.cpp
     help.cpp
+    line_reader.cpp
     member_option.cpp
     member_patterns.cpp
     stopped_hosts.cpp
@@ -77,7 +79,7 @@ add_library(muster_cli STATIC
 target_link_libraries(muster_cli
     PUBLIC muster_api_client
     PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_lock_holder muster_hosts
-        muster_http_response muster_process muster_version)
+        muster_http_response muster_process muster_ring muster_version)
 
 add_executable(muster main.cpp)
 target_link_libraries(muster PRIVATE muster_cli)

@@ -29,6 +29,8 @@ public:
     virtual bool err(std::string_view text) = 0;
     // Reads the rest of standard input. More than `limit` bytes are an error.
     virtual Result<std::string> in(std::size_t limit) = 0;
+    // Waits for standard input, and returns a part of it. The part is empty at the end.
+    virtual Result<std::string> in_part() = 0;
     // Returns true if the output goes to a terminal that can be redrawn.
     virtual bool is_interactive() const = 0;
     // Returns true if standard error goes to systemd's journal.

@@ -54,6 +54,14 @@ public:
             return muster::Error{"cannot read standard input"};
         return text;
     }
+    muster::Result<std::string> in_part() override {
+        std::string part(std::size_t{64} * 1024, '\0');
+        const ssize_t size = TEMP_FAILURE_RETRY(::read(STDIN_FILENO, part.data(), part.size()));
+        if (size < 0)
+            return muster::Error{"cannot read standard input"};
+        part.resize(static_cast<std::size_t>(size));
+        return part;
+    }
     bool is_interactive() const override { return ::isatty(STDOUT_FILENO) == 1; }
     bool is_journal() const override {
         // Nothing changes the environment.  NOLINTNEXTLINE(concurrency-mt-unsafe)

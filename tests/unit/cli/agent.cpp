@@ -28,6 +28,12 @@ Result<std::string> RecordingTerminal::in(std::size_t limit) {
     return input;
 }
 
+Result<std::string> RecordingTerminal::in_part() {
+    std::string part = input.substr(0, part_size);
+    input.erase(0, part.size());
+    return part;
+}
+
 bool RecordingTerminal::is_interactive() const {
     return interactive;
 }

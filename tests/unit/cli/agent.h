@@ -30,11 +30,13 @@ public:
     bool out(std::string_view text) override;
     bool err(std::string_view text) override;
     Result<std::string> in(std::size_t limit) override;
+    Result<std::string> in_part() override;
     bool is_interactive() const override;
 
     std::string input;
     std::string output;
     std::string errors;
+    std::size_t part_size = 4096;  // of in_part(), which removes it from `input`
     int writes = 0;
     int fails_at = 0;
     bool interactive = false;

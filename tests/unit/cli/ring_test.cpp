@@ -2,6 +2,7 @@
 #include "agent/core/ring/status.h"
 #include "agent/frontends/api/wire/value.h"
 #include "agent/platform/format/escape.h"
+#include "cli/line_reader.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -48,10 +49,11 @@ TEST_CASE("ring owners: reads any number of keys from the arguments or standard 
     CHECK_THAT(many.output,
                StartsWith("{\"ring\":\"default\",\"fingerprint\":\"" + fingerprint(agent) +
                           "\",\"key\":\"key 0\",\"owners\":[\"n"));
-    // An empty key, and a last line without a newline.
-    const Outcome odd = muster_at(agent, {"ring", "owners", "-"}, "\nb");
-    CHECK(lines(odd.output) == 2);
-    CHECK_THAT(odd.output, StartsWith(": n"));
+    // Blank lines, and a last line without a newline.
+    const Outcome odd = muster_at(agent, {"ring", "owners", "-"}, "\n \r\nb");
+    CHECK(odd.output == muster_at(agent, {"ring", "owners", "b"}).output);
+    CHECK(odd.errors.empty());
+    CHECK_THAT(muster_at(agent, {"ring", "owners", ""}).output, StartsWith(": n"));
 }
 
 TEST_CASE("ring: a key without an owner exits 4, and an unknown ring is an error") {
@@ -237,4 +239,25 @@ TEST_CASE("ring owners: keeps white space around a key in a list, and warns") {
     CHECK(spaced.output == "a: n1\nb : n1\n");
     CHECK_THAT(spaced.errors, Contains("line 2"));
     CHECK(muster_at(agent, {"ring", "owners", "-"}, "a b\r\n").errors.empty());
+}
+
+TEST_CASE("LineReader: the lines do not depend on how the input arrives") {
+    using namespace std::string_literals;
+    const std::vector<std::string> expected{"k", "",
+                                            "\u0a00\u0a05"};  // in UTF-16, with the bytes of LF
+    RecordingTerminal terminal;
+    terminal.part_size = GENERATE(1U, 2U, 3U, 100U);
+    terminal.input = GENERATE("k\n\n\u0a00\u0a05"s, "\ufeffk\r\n\r\n\u0a00\u0a05\r\n"s,
+                              "\xff\xfek\0\n\0\n\0\0\n\5\n"s, "\xfe\xff\0k\0\n\0\n\n\0\n\5"s);
+    LineReader reader(terminal);
+    std::vector<std::string> all;
+    for (auto part = reader.read(); part && !part->empty(); part = reader.read())
+        all.insert(all.end(), part->begin(), part->end());
+    CHECK(all == expected);
+}
+
+TEST_CASE("LineReader: an endless line and invalid UTF-16 are errors") {
+    RecordingTerminal terminal;
+    terminal.input = GENERATE(std::string(2 * LineReader::max_line, 'k'), std::string("\xff\xfek"));
+    CHECK_FALSE(LineReader(terminal).read());
 }
