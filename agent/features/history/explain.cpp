@@ -95,7 +95,7 @@ public:
         if (live_.is_evicted) {
             add_sentence(
                 "What to do: it was evicted, and cannot join. Stop its agent, or readmit it with "
-                "muster invite and muster enrol --force.");
+                "muster invite --readmit and muster enrol --force.");
         } else {
             add_advice();
         }
