@@ -4,7 +4,6 @@
 
 #include "agent/core/election/once.h"
 #include "agent/core/election/short_name.h"
-#include "swim/base/hash.h"
 
 namespace muster::locks {
 
@@ -33,7 +32,7 @@ bool is_shifted_period(const Job& last, const Job& job) {
 }  // namespace
 
 Job make_job(const ClaimJob& claim, BytesView member) {
-    return {xxh3_64(claim.name) >> 16U,
+    return {job_hash(claim.name),
             static_cast<std::uint32_t>(claim.start),
             static_cast<std::uint32_t>(claim.start + claim.period),
             static_cast<std::uint32_t>(xxh3_64(hex16(claim.id))),

@@ -12,6 +12,7 @@
 
 #include "agent/features/locks/extension.h"
 #include "agent/features/locks/request.h"
+#include "swim/base/hash.h"
 
 namespace muster::locks {
 
@@ -23,7 +24,12 @@ struct VoterClocks {
     std::size_t voters = 0;            // responding or not
 };
 
-// Returns the entry that `claim` would store. The hash in it must never change.
+// Returns the 48 bits that identify a job. They are stored, so this function must never change.
+inline std::uint64_t job_hash(BytesView name) {
+    return xxh3_64(name) >> 16U;
+}
+
+// Returns the entry that `claim` would store.
 // REQUIRES: `claim` is valid.
 Job make_job(const ClaimJob& claim, BytesView member = {});
 // Returns the entry with the same hash as `job`, or null.

@@ -1,5 +1,6 @@
 #include "cli/commands/locks/once.h"
 
+#include "agent/features/locks/jobs.h"
 #include "agent/platform/process/supervisor.h"
 #include "cli/commands/leased_command.h"
 #include "cli/commands/locks/random_id.h"
@@ -8,23 +9,63 @@
 
 namespace muster::cli {
 
+namespace {
+
+// Returns the job's row of `muster jobs`, or nullopt if it has none. Retries until `deadline`.
+Result<std::optional<api::JobInfo>> look_up_job(const Context& context, const std::string& name,
+                                                Clock::time_point deadline) {
+    api::ReconnectingClient link(context.target());
+    for (;;) {
+        const auto outcome =
+            link.exchange(commands::jobs, {},
+                          std::max<Duration>(deadline - Clock::now(), api::lock_reply_timeout));
+        if (outcome && !outcome->error) {
+            const std::vector<api::JobInfo>& jobs = outcome->reply.jobs;
+            const auto job =
+                std::ranges::find(jobs, api::job_id(locks::job_hash(name)), &api::JobInfo::id);
+            return job != jobs.end() ? std::optional(*job) : std::nullopt;
+        }
+        const Error& error = outcome ? *outcome->error : outcome.error();
+        const bool may_pass = outcome ? error.code == ErrorCode::NoLeader : !is_setup_error(error);
+        if (!may_pass || Clock::now() >= deadline)
+            return error;
+        wait_for_input(-1, Clock::now() + locks::retry_interval);
+    }
+}
+
+// If the lookup fails, the claim that follows reports why.
+std::optional<JobPeriod> last_claim(const Context& context, const std::string& name,
+                                    Clock::time_point deadline) {
+    const Result<std::optional<api::JobInfo>> job = look_up_job(context, name, deadline);
+    if (!job || !*job)
+        return std::nullopt;
+    return JobPeriod{std::chrono::floor<std::chrono::seconds>(Duration((*job)->start_ns)),
+                     std::chrono::floor<std::chrono::seconds>(Duration((*job)->end_ns))};
+}
+
+}  // namespace
+
 ExitStatus run_once(const Context& context, const OnceOptions& options) {
+    const Duration started_at(wall_now());
+    // Leave the period to a member that has the program.
+    if (const auto unusable =
+            check_program(options.command, "not run (the period was not claimed): ")) {
+        return report_exit(context, *unusable);
+    }
     // Use this host's clock, which cron has fired by. Retries keep both the period and the ID, so
     // that a claim whose reply was lost is still recognised as ours.
-    const auto [start, end] = period_at(Duration(wall_now()), options.schedule);
+    const Clock::time_point first_attempt = Clock::now();
+    const auto [start, end] = period_to_claim(started_at, options.schedule, [&] {
+        return last_claim(context, options.name, first_attempt + options.wait);
+    });
     const Duration length = std::clamp(end - start, std::chrono::seconds(locks::min_period_s),
                                        std::chrono::seconds(locks::max_period_s));
     const api::JobClaimRequest claim{.name = options.name,
                                      .id = random_lock_id(),
                                      .start = static_cast<std::uint64_t>(start.count()),
                                      .every = length};
-    // Leave the period to a member that has the program.
-    if (const auto unusable =
-            check_program(options.command, "not run (the period was not claimed): ")) {
-        return report_exit(context, *unusable);
-    }
     const Result<api::LockReply> reply =
-        request_until_handled(context, commands::job_claim, claim, options.wait);
+        request_until_handled(context, commands::job_claim, claim, options.wait, first_attempt);
     if (!reply) {
         const bool in_doubt = reply.error().code == ErrorCode::NoLeader;
         return context.fail(

@@ -10,6 +10,14 @@ namespace muster::cli {
 
 namespace {
 
+constexpr std::chrono::seconds early_start(5);
+// How far summer time can move a job.
+constexpr std::chrono::hours max_clock_change(1);
+
+bool is_utc(const std::string& zone) {
+    return zone.empty() || zone == "UTC";
+}
+
 // NOLINTBEGIN(concurrency-mt-unsafe): one thread
 std::string zone_path(const std::string& zone) {
     const char* const folder = std::getenv("TZDIR");
@@ -22,7 +30,7 @@ public:
     explicit ZoneScope(const std::string& zone) {
         if (const char* const value = std::getenv("TZ"))
             before_ = value;
-        setenv("TZ", (zone == "UTC" ? "UTC0" : ":" + zone_path(zone)).c_str(), 1);
+        setenv("TZ", (is_utc(zone) ? "UTC0" : ":" + zone_path(zone)).c_str(), 1);
         tzset();
     }
     ~ZoneScope() {
@@ -62,7 +70,7 @@ std::chrono::seconds first_instant_of(std::chrono::seconds local) {
 Result<void> check_time_zone(const std::string& zone) {
     std::string magic(4, ' ');
     std::ifstream(zone_path(zone)).read(magic.data(), 4);
-    if (zone == "UTC" || magic == "TZif")
+    if (is_utc(zone) || magic == "TZif")
         return {};
     return Error{"unknown time zone '" + zone +
                  "': use a name such as Europe/Berlin, and check that tzdata is installed"};
@@ -70,7 +78,6 @@ Result<void> check_time_zone(const std::string& zone) {
 
 JobPeriod period_at(Duration wall_time, const JobSchedule& schedule) {
     using std::chrono::seconds;
-    constexpr seconds early_start(5);
     const ZoneScope zone(schedule.zone);
     const seconds now = std::chrono::floor<seconds>(wall_time) + early_start;
     const seconds every = std::chrono::floor<seconds>(schedule.every);
@@ -83,6 +90,29 @@ JobPeriod period_at(Duration wall_time, const JobSchedule& schedule) {
     while (first_instant_of(boundary + every) <= now)
         boundary += every;
     return {first_instant_of(boundary), first_instant_of(boundary + every)};
+}
+
+JobPeriod period_to_claim(Duration wall_time, const JobSchedule& schedule,
+                          const std::function<std::optional<JobPeriod>()>& last_claim) {
+    using namespace std::chrono_literals;
+    const JobPeriod period = period_at(wall_time, schedule);
+    if (!schedule.zone.empty() || schedule.every < 2 * max_clock_change)
+        return period;
+    const auto now = std::chrono::floor<std::chrono::seconds>(wall_time) + early_start;
+    // If this host's clocks go forward in this period, a job at its very start comes again at its
+    // very end. Leave that part free.
+    const auto gain = zone_offset_at(period.end - 1s) - zone_offset_at(period.start - 1s);
+    if (gain <= max_clock_change && now < period.start + gain)
+        return {period.start, period.end - gain};
+    if (now < period.end - max_clock_change)
+        return period;
+    // From then on, each period begins where the last one ended. The stored claim decides that, and
+    // not this host's zone, so a timer in UTC is never moved, and hosts in other zones agree.
+    const auto length = period.end - period.start;
+    const std::optional<JobPeriod> last = last_claim();
+    const bool has_moved = last && last->end >= period.end - max_clock_change && last->end <= now &&
+                           last->end - last->start >= length - max_clock_change;
+    return has_moved ? JobPeriod{last->end, last->end + length} : period;
 }
 
 }  // namespace muster::cli

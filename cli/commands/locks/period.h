@@ -4,6 +4,8 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "swim/base/result.h"
@@ -15,7 +17,7 @@ namespace muster::cli {
 struct JobSchedule {
     Duration every = {};  // whole seconds, like `offset`
     Duration offset = {};
-    std::string zone = "UTC";
+    std::string zone = {};  // empty selects UTC, with the exception in period_to_claim()
 };
 
 struct JobPeriod {
@@ -32,5 +34,11 @@ Result<void> check_time_zone(const std::string& zone);
 // When the clocks change, a period of more than an hour shrinks or grows. Shorter ones keep their
 // length, because cron also runs frequent jobs during a repeated hour.
 JobPeriod period_at(Duration wall_time, const JobSchedule& schedule);
+
+// Returns the period that a job must claim. That is period_at(), unless the schedule has no zone
+// and summer time moves the job across the start of a period (docs/internals/locks.md, "Summer
+// time"). `last_claim` returns the job's stored period. It is called only in a period's last hour.
+JobPeriod period_to_claim(Duration wall_time, const JobSchedule& schedule,
+                          const std::function<std::optional<JobPeriod>()>& last_claim);
 
 }  // namespace muster::cli

@@ -16,14 +16,14 @@ namespace muster::cli {
 inline constexpr Duration default_retry_time = std::chrono::seconds(30);
 
 // Returns the first reply that is not `unavailable`. Fails if the request is rejected, and with
-// ErrorCode::NoLeader if `wait` has passed and the request may still have taken effect. Retries are
-// reported only on a terminal, because cron would mail the output.
+// ErrorCode::NoLeader if `wait` has passed since `start` and the request may still have taken
+// effect. Retries are reported only on a terminal, because cron would mail the output.
 template <class Request>
 Result<api::LockReply> request_until_handled(const Context& context,
                                              const api::Command<Request, api::LockReply>& command,
-                                             const Request& first, Duration wait) {
+                                             const Request& first, Duration wait,
+                                             Clock::time_point start = Clock::now()) {
     Request request = first;
-    const Clock::time_point start = Clock::now();
     api::ReconnectingClient link(context.target());
     RetryLog log(context);
     bool in_doubt = false;

@@ -37,6 +37,8 @@ muster_test(cli_tests
     ../api/vectors.cpp
     LIBS muster_cli_test_agent)
 
+muster_test(period_tests summer_time_test.cpp LIBS muster_cli muster_locks)
+
 # `muster top` polls the agent from its own thread.
 muster_test(top_tests
     top_poller_test.cpp
