@@ -21,6 +21,7 @@ add_library(muster_cli STATIC
     commands/kv.cpp
     commands/leader.cpp
     commands/leased_command.cpp
+    commands/locks/job_process.cpp
     commands/locks/jobs.cpp
     commands/locks/lock_guard.cpp
     commands/locks/locks.cpp

@@ -59,13 +59,14 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
     counters_.unavailable +=
         reply.state == State::Unavailable && reply.reason != locks::Reason::None ? 1U : 0U;
     counters_.refused += reply.state == State::Refused ? 1U : 0U;
-    counters_.jobs_claimed += reply.state == State::Claimed ? 1U : 0U;
     if (const auto* hold = std::get_if<locks::Hold>(&request))
         on_hold_reply(now, *hold, reply);
     if (const auto* keep = std::get_if<locks::Keep>(&request))
         on_hold_reply(now, keep->hold, reply);
     if (const auto* claim = std::get_if<locks::ClaimJob>(&request);
-        claim != nullptr && (reply.state == State::Claimed || reply.state == State::Taken)) {
+        claim != nullptr && !claim->exit_code &&
+        (reply.state == State::Claimed || reply.state == State::Taken)) {
+        counters_.jobs_claimed += reply.state == State::Claimed ? 1U : 0U;
         const history::Kind kind =
             reply.state == State::Claimed ? history::Kind::JobClaimed : history::Kind::JobSkipped;
         counters_.events_omitted += recorder_.record(now, kind, *claim) ? 0U : 1U;

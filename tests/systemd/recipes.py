@@ -252,11 +252,11 @@ def address_without_links(world, cleanup):
 
 # ---- Jobs ----
 
-@case("`muster once` logs that it did not run when systemd repeats a failed job")
+@case("`muster once` fails again when systemd repeats a failed job")
 def once_in_the_journal(world, _):
     world.m1.run("systemd-run", "--unit=backup", "--property=Restart=on-failure",
                  "muster", "once", "backup", "--every=366d", "--", "false")
-    wait_for_log(world.m1, "backup", "already claimed")
+    wait_for_log(world.m1, "backup", "has already failed on this host")
 
 
 class Nightly:

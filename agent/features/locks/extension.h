@@ -39,7 +39,7 @@ struct Job {
     std::uint64_t hash = 0;   // 48 bits of the name's hash
     std::uint32_t start = 0;  // Unix seconds
     std::uint32_t end = 0;
-    std::uint32_t claimant = 0;  // 32 bits derived from the claim's ID
+    std::uint32_t claimant = 0;  // 32 bits derived from the claim's ID, or see exit_code_of()
     // Without the annex these are stored only while the record has room, so they may be empty.
     Bytes name = {};
     Bytes member = {};  // the short name of the claimant's member

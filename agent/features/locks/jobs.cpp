@@ -9,6 +9,8 @@ namespace muster::locks {
 
 namespace {
 
+constexpr std::uint32_t outcome_mark = 0xFFFFFF00;
+
 template <class Predicate>
 bool majority_of(const VoterClocks& clocks, Predicate predicate) {
     const auto count = std::count_if(clocks.walls.begin(), clocks.walls.end(), predicate);
@@ -44,6 +46,16 @@ const Job* find_job(const std::vector<Job>& jobs, const Job& job) {
     const auto found = std::find_if(jobs.begin(), jobs.end(),
                                     [&job](const Job& each) { return each.hash == job.hash; });
     return found == jobs.end() ? nullptr : &*found;
+}
+
+void set_exit_code(Job& job, std::uint8_t exit_code) {
+    job.claimant = outcome_mark + exit_code;
+}
+
+std::optional<std::uint8_t> exit_code_of(const Job& job) {
+    if (job.claimant < outcome_mark)
+        return std::nullopt;
+    return static_cast<std::uint8_t>(job.claimant - outcome_mark);
 }
 
 JobVerdict judge_claim(const std::vector<Job>& jobs, const Job& job, const VoterClocks& clocks) {

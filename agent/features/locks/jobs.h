@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "agent/features/locks/extension.h"
@@ -34,6 +35,12 @@ inline std::uint64_t job_hash(BytesView name) {
 Job make_job(const ClaimJob& claim, BytesView member = {});
 // Returns the entry with the same hash as `job`, or null.
 const Job* find_job(const std::vector<Job>& jobs, const Job& job);
+
+// A run that has ended needs its claimant no longer, so its exit code takes that place. An outcome
+// therefore needs no room in the record, and every version passes it on, and replaces it with the
+// next claim. One claim in 2^24 looks like an outcome until its run ends.
+void set_exit_code(Job& job, std::uint8_t exit_code);
+std::optional<std::uint8_t> exit_code_of(const Job& job);
 
 enum class JobVerdict : std::uint8_t {
     Free,         // the period may be claimed

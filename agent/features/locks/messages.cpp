@@ -144,6 +144,29 @@ void describe_entries(election::FieldReader& field, std::vector<T>& entries) {
     }
 }
 
+// A job's tuple has a fixed length too, so the exit codes are sent in a list of their own.
+constexpr std::uint16_t no_exit_code = 256;
+
+void describe_jobs(election::FieldWriter& field, const std::vector<JobEntry>& jobs) {
+    std::vector<std::uint16_t> exits;
+    exits.reserve(jobs.size());
+    for (const JobEntry& job : jobs)
+        exits.push_back(job.exit_code ? std::uint16_t{*job.exit_code} : no_exit_code);
+    describe_optional(field, "jobs", jobs);
+    describe_optional(field, "exits", exits);
+}
+
+void describe_jobs(election::FieldReader& field, std::vector<JobEntry>& jobs) {
+    std::vector<std::uint16_t> exits;
+    describe_optional(field, "jobs", jobs);
+    describe_optional(field, "exits", exits);
+    if (!exits.empty() && exits.size() != jobs.size())
+        return field.fail("exits", "not one for each job");
+    for (std::size_t i = 0; i < exits.size(); ++i)
+        if (exits[i] < no_exit_code)
+            jobs[i].exit_code = static_cast<std::uint8_t>(exits[i]);
+}
+
 // The key "reason" has the reasons up to Clock, and the key "cause" has the later ones.
 void describe_reason(election::FieldWriter& field, Reason reason) {
     const bool is_cause = reason > Reason::Clock;
@@ -186,6 +209,7 @@ void describe_request(Fields& field, M& body) {
     if constexpr (is<M, ClaimJob>) {
         field("start", body.start);
         field("period", body.period);
+        field("exit", body.exit_code);
     }
     if constexpr (is<M, Revoke> || is<M, RemoveJob>)
         field("token", body.token);
@@ -209,7 +233,8 @@ void describe_response(Fields& field, M& body) {
         field("wall", body.wall);
         describe_entries(field, body.entries);
         field("more", body.more);
-        describe_optional(field, "jobs", body.jobs);
+        describe_jobs(field, body.jobs);
+        field("exit", body.exit_code);
         describe_optional(field, "advice", body.advice);
     }
     if constexpr (is<M, Turn>) {

@@ -60,6 +60,7 @@ struct Response {
     bool more = false;  // another page follows
     std::vector<JobEntry> jobs = {};
     Bytes advice = {};  // with Reason::RecordFull: why the annex cannot be used, and what to do
+    std::optional<std::uint8_t> exit_code = {};  // with State::Taken
 };
 
 // The response of any other member.

@@ -267,7 +267,7 @@ void Relay::finish(Pending& pending, const Response& response) {
          failed || response.state == State::Lost ? error_text(pending.body, response) : "",
          response.place, about.token, about.slot, response.cluster, response.ttl_ms,
          response.grace_ms, failed ? std::vector<Entry>() : std::move(pending.entries),
-         failed ? std::vector<JobEntry>() : std::move(pending.jobs)});
+         failed ? std::vector<JobEntry>() : std::move(pending.jobs), response.exit_code});
 }
 
 void Relay::time_out(Pending& pending) {

@@ -107,11 +107,15 @@ struct List {
 };
 
 // Claims one period of a job. The reply is Claimed for at most one `id`, and Taken for the others.
+//
+// With `exit_code`, it claims nothing, but adds the outcome of the run to the claim with these
+// values. The reply is then Released, also if that claim has been removed or replaced.
 struct ClaimJob {
     Bytes name;
     Id id = 0;
     std::uint64_t start = 0;   // of the period, in Unix seconds by the client's clock
     std::uint64_t period = 0;  // its length in seconds
+    std::optional<std::uint8_t> exit_code = {};
 };
 
 // Stops relaying an earlier request whose client has disconnected, so that the lock is not granted
@@ -217,6 +221,7 @@ struct JobEntry {
     Bytes member = {};
     std::uint64_t start = 0;
     std::uint64_t end = 0;
+    std::optional<std::uint8_t> exit_code = {};  // once the run has reported it
     bool operator==(const JobEntry&) const = default;
 };
 
@@ -235,7 +240,8 @@ struct Reply {
     std::uint32_t grace_ms = 0;  // with Reason::Grace: the time until the grace period ends
     // Listed: sorted by name, then holders by slot, then waiters by place.
     std::vector<Entry> entries;
-    std::vector<JobEntry> jobs = {};  // sorted by hash
+    std::vector<JobEntry> jobs = {};             // sorted by hash
+    std::optional<std::uint8_t> exit_code = {};  // Taken: that of the run, once it has reported it
 };
 
 // These return why a request is invalid, or an empty string if it is valid.

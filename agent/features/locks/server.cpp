@@ -500,12 +500,15 @@ Response Server::respond(const Context& context, const ClaimJob& request) {
     const Job job = make_job(request, context.from.member);
     if (!replicated_.is_settled(job) || 2 * context.clocks.walls.size() <= context.clocks.voters)
         return {State::Waiting, Reason::Commit};
+    if (request.exit_code)
+        return finish_job(context, job, *request.exit_code);
     switch (judge_claim(replicated_.wanted().jobs, job, context.clocks)) {
         case JobVerdict::Yours:
             remember_claim({job.hash, request.name, context.from.member, job.start, job.end});
             return {State::Claimed};
         case JobVerdict::Taken:
-            return {State::Taken};
+            return {.state = State::Taken,
+                    .exit_code = exit_code_of(*find_job(replicated_.wanted().jobs, job))};
         case JobVerdict::Implausible:
             return {.state = State::Refused,
                     .reason = Reason::Clock,
@@ -522,6 +525,21 @@ Response Server::respond(const Context& context, const ClaimJob& request) {
         limit = Reason::RecordFull;
     return limit == Reason::None ? Response{State::Waiting, Reason::Commit}
                                  : Response{State::Refused, limit};
+}
+
+// Only the run that made the stored claim can give it an outcome, so a slow run cannot report for a
+// later one.
+Response Server::finish_job(const Context& context, Job job, std::uint8_t exit_code) {
+    if (judge_claim(replicated_.wanted().jobs, job, context.clocks) != JobVerdict::Yours ||
+        exit_code_of(job) == exit_code) {
+        return {State::Released};
+    }
+    set_exit_code(job, exit_code);
+    Extension next = replicated_.wanted();
+    store_job(job, next.jobs);
+    if (!replicated_.want(std::move(next), context.record, election::max_record_size))
+        return {State::Refused, Reason::RecordFull};
+    return {State::Waiting, Reason::Commit};
 }
 
 // Without a token this only looks the job up, so that a delayed copy cannot remove a later claim.
@@ -574,6 +592,7 @@ Response Server::respond(const Context& /*context*/, const JobsPage& request) co
             claim != claims_.end() && claim->second.start == job->start) {
             entry = claim->second;
         }
+        entry.exit_code = exit_code_of(*job);
         if (!budget.take(entry.name, entry.member))
             break;
         page.jobs.push_back(std::move(entry));

@@ -145,6 +145,7 @@ private:
     Client* install(const Bytes& name, Client holder);
     Response refresh_kept(const Context& context, const Hold& request);
     Response kept_response(const KeptHold& hold) const;
+    Response finish_job(const Context& context, Job job, std::uint8_t exit_code);
     void remember_claim(const JobEntry& claim);
     std::vector<Entry> entries_of(const Context& context, const Bytes& name) const;
 

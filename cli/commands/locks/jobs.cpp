@@ -46,12 +46,15 @@ void add_job_commands(CommandTable& table) {
     table.add<ListJobsCommand>({"jobs", Topic::Locks, "List or remove the jobs of `muster once`",
                                 "jobs\njobs remove report"});
     table.add<ListJobsCommand>(
-        {"jobs list", Topic::Locks, "List each job with its last period and host", "jobs list",
+        {"jobs list", Topic::Locks, "List each job with its last period, host and outcome",
+         "jobs list",
          "PERIOD is the start of the last period that was claimed, and MEMBER claimed it. A name "
          "or member that neither the leader nor this agent's history knows is shown as - (null in "
-         "JSON). Fails if there is no leader.\n\n"
+         "JSON). OUTCOME has the exit code of a failed run. It is - while the job runs, and if its "
+         "host could not report the end. Fails if there is no leader.\n\n"
          R"(JSON: {"jobs":[{"id":"5f1c0e9a7b23", "name":"report", "member":"n1", )"
-         R"("start":"2026-01-02T03:00:00.000Z", "end":"2026-01-02T04:00:00.000Z"}]})"});
+         R"("start":"2026-01-02T03:00:00.000Z", "end":"2026-01-02T04:00:00.000Z", )"
+         R"("exit_code":0}]})"});
     table.add<RemoveJobCommand>(
         {"jobs remove", Topic::Locks, "Forget a job, so that its period can be claimed again",
          "jobs remove report",

@@ -204,14 +204,16 @@ void add_lock_commands(CommandTable& table) {
          "up to 5s early counts for the coming period. Without --time-zone, a job that summer time "
          "moves across the start of a period takes its periods with it.\n\n"
          "Exits with the command's exit code on the member that runs it, and with code 0 "
-         "on the others. Exits with code 1 if the period could not be claimed, for example"
+         "on the others. After a failed run, a repeat on that member exits with the same code. "
+         "Exits with code 1 if the period could not be claimed, for example"
          " because there is no leader.\n\n"
          "The other members print a message only on a terminal or to systemd's journal. A program "
          "whose file is missing or lacks execute permission gives code 127 or 126, and leaves the "
          "period to another member.\n\n"
          "--every is at most 366d, in whole seconds. The command gets the period's start in "
-         "$MUSTER_PERIOD, in seconds since 1970. It is not supervised, and is not repeated if it "
-         "fails. A run that outlasts its period can overlap the next one, unless it also takes a "
+         "$MUSTER_PERIOD, in seconds since 1970. It gets the signals that are sent to muster, and "
+         "is not repeated if it fails. A run that outlasts its period can overlap the next one, "
+         "unless it also takes a "
          "lock."});
 }
 

@@ -1,11 +1,13 @@
 #include "cli/commands/locks/once.h"
 
 #include "agent/features/locks/jobs.h"
-#include "agent/platform/process/supervisor.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "cli/commands/leased_command.h"
+#include "cli/commands/locks/job_process.h"
 #include "cli/commands/locks/random_id.h"
 #include "cli/commands/locks/retry.h"
 #include "cli/flag_set.h"
+#include "swim/base/shell_words.h"
 
 namespace muster::cli {
 
@@ -43,6 +45,56 @@ std::optional<JobPeriod> last_claim(const Context& context, const std::string& n
                      std::chrono::floor<std::chrono::seconds>(Duration((*job)->end_ns))};
 }
 
+ExitStatus run_claimed(const Context& context, const OnceOptions& options,
+                       const api::JobClaimRequest& claim) {
+    const Result<JobExit> ran =
+        run_job({options.command, {{"MUSTER_PERIOD", std::to_string(claim.start)}}});
+    if (!ran)
+        context.warn(ran.error().text);
+    const JobExit end = ran ? *ran : JobExit{static_cast<int>(ExitStatus::Error)};
+    const api::JobFinishRequest outcome{claim, static_cast<std::uint64_t>(end.code)};
+    if (const auto stored =
+            request_until_handled(context, commands::job_finish, outcome, options.wait);
+        !stored) {
+        context.warn("warning: the job's outcome may not have been stored: " + stored.error().text);
+    }
+    die_like(end);
+    return static_cast<ExitStatus>(end.code);
+}
+
+// Returns true if this member has made the job's last claim.
+Result<bool> has_run_here(const Context& context, const OnceOptions& options) {
+    const Result<std::optional<api::JobInfo>> job =
+        look_up_job(context, options.name, Clock::now() + options.wait);
+    const Result<api::StatsReply> stats = job ? context.request(commands::stats) : job.error();
+    if (!stats)
+        return stats.error();
+    return *job && (*job)->member == api::stat(*stats, "agent", "name");
+}
+
+ExitStatus skip_taken(const Context& context, const OnceOptions& options,
+                      const api::LockReply& reply) {
+    const std::string period = "this period of \"" + options.name + "\"";
+    // With code 0, a retry by systemd or a script would hide the failure.
+    if (reply.exit_code.value_or(0) != 0) {
+        const Result<bool> is_repeat = has_run_here(context, options);
+        if (!is_repeat)
+            return context.fail("not run: " + is_repeat.error().text);
+        if (*is_repeat) {
+            context.warn("not run: " + period +
+                         " has already failed on this host, with exit code " +
+                         std::to_string(*reply.exit_code) +
+                         " (to run it again, first run `muster jobs remove " +
+                         shell_argument(options.name) + "`)");
+            return static_cast<ExitStatus>(*reply.exit_code);
+        }
+    }
+    // This is the normal case on all hosts but one, and cron would mail the output.
+    if (context.terminal().is_interactive() || context.terminal().is_journal())
+        context.warn("not run: " + period + " is already claimed");
+    return ExitStatus::Done;
+}
+
 }  // namespace
 
 ExitStatus run_once(const Context& context, const OnceOptions& options) {
@@ -72,19 +124,13 @@ ExitStatus run_once(const Context& context, const OnceOptions& options) {
             (in_doubt ? "not run (the period may have been claimed): " : "not run: ") +
             reply.error().text);
     }
-    if (reply->state == locks::State::Claimed) {
-        return context.fail(process::exec_unsupervised(
-            {options.command, {{"MUSTER_PERIOD", std::to_string(claim.start)}}}));
-    }
+    if (reply->state == locks::State::Claimed)
+        return run_claimed(context, options, claim);
     if (reply->state != locks::State::Taken) {
         return context.fail("not run: the agent replied with the state '" + reply->state.text +
                             "'");
     }
-    // This is the normal case on all hosts but one, and cron would mail the output. The journal
-    // needs the line, because systemd reports success even if the run that made the claim failed.
-    if (context.terminal().is_interactive() || context.terminal().is_journal())
-        context.warn("not run: this period of \"" + options.name + "\" is already claimed");
-    return ExitStatus::Done;
+    return skip_taken(context, options, *reply);
 }
 
 }  // namespace muster::cli

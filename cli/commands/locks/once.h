@@ -17,7 +17,8 @@ struct OnceOptions {
     Duration wait{};  // how long to try to reach the leader
 };
 
-// Claims the current period. If that succeeds, the command replaces this process.
+// Claims the current period. If that succeeds, runs the command and stores its exit code with the
+// claim.
 ExitStatus run_once(const Context& context, const OnceOptions& options);
 
 }  // namespace muster::cli

@@ -39,11 +39,17 @@ std::string jobs_table(const api::JobsReply& reply) {
     const auto cell = [](const Bytes& text) {
         return text.empty() ? "-" : format::printable(text);
     };
-    std::vector<Row> rows{{"JOB", "PERIOD", "LENGTH", "MEMBER", "ID"}};
+    const auto outcome = [](const api::JobInfo& job) -> std::string {
+        if (!job.exit_code)
+            return "-";
+        return job.exit_code == 0U ? "succeeded"
+                                   : "failed (" + std::to_string(*job.exit_code) + ")";
+    };
+    std::vector<Row> rows{{"JOB", "PERIOD", "LENGTH", "MEMBER", "ID", "OUTCOME"}};
     for (const api::JobInfo& job : reply.jobs) {
         rows.push_back({cell(job.name), period_text(job.start_ns),
                         format::duration_to_string(Duration(job.end_ns - job.start_ns)),
-                        cell(job.member), cell(job.id)});
+                        cell(job.member), cell(job.id), outcome(job)});
     }
     return render_table(rows);
 }

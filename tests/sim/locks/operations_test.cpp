@@ -103,6 +103,26 @@ TEST_CASE("Job listing: all pages arrive, and a late removal spares a later clai
     CHECK(c.ask(4, locks::ListJobs{}).jobs.size() == 20);
 }
 
+TEST_CASE("Job outcome: it survives a failover, and does not free the period") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const JobClient& job = c.clients.claim(3, "report");
+    c.await([&] { return job.ended_as(State::Claimed); }, 2s);
+    CHECK_FALSE(c.ask(4, locks::ListJobs{}).jobs.at(0).exit_code);
+    locks::ClaimJob request = job.claim;
+    request.exit_code = 7;
+    REQUIRE(c.ask(3, request).state == State::Released);
+    c.fail_over();
+    c.sim.run_for(1s);
+    const locks::JobEntry listed = c.ask(4, locks::ListJobs{}).jobs.at(0);
+    CHECK(listed.exit_code == 7);
+    CHECK(listed.member == c.sim.name(3));
+    request.id = c.clients.next_id();
+    request.exit_code.reset();
+    const locks::Reply repeat = c.ask(3, request);
+    CHECK(repeat.state == State::Taken);
+    CHECK(repeat.exit_code == 7);
+}
+
 TEST_CASE("Revocation: a new leader does not report a token as gone while it may be reclaimed") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     c.set_mirrors(false);

@@ -74,6 +74,9 @@ TEST_CASE_METHOD(LockClient, "lock commands: invalid fields are rejected before 
         {"lock-unkeep", R"("Member":"b")", "1 to 64 bytes"},
         {"job-claim", R"("Name":"a","ID":1,"Start":60,"Every":59000000000)", "field Every"},
         {"job-claim", R"("Name":"a","ID":1,"Every":60000000000)", "field Start"},
+        {"job-finish", R"("Name":"a","ID":1,"Start":60,"Every":60000000000)", "field ExitCode"},
+        {"job-finish", R"("Name":"a","ID":1,"Start":60,"Every":60000000000,"ExitCode":256)",
+         "field ExitCode"},
     }));
     CHECK_THAT(call(command, fields), Contains(error));
     CHECK(backend.fake_locks.requests.empty());
@@ -184,7 +187,7 @@ TEST_CASE_METHOD(LockClient,
         return user.send(R"({"Command":")" + command + "\"}\n").find("permission denied") ==
                std::string::npos;
     };
-    for (const char* command : {"lock-hold", "lock-release", "job-claim"})
+    for (const char* command : {"lock-hold", "lock-release", "job-claim", "job-finish"})
         CHECK(is_allowed(command) == access.may_lock);
     for (const char* command : {"lock-keep", "lock-unkeep", "lock-revoke", "job-remove",
                                 "list-keys", "leave", "tags", "event"}) {

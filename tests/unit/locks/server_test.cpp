@@ -329,3 +329,38 @@ TEST_CASE("Lock server: a period has one claimant, also across a failover") {
     leader.clocks.walls = {noon, noon, noon};
     CHECK(leader.ask(other).reason == Reason::Clock);
 }
+
+TEST_CASE("Lock server: only the run that made the stored claim gives it an outcome") {
+    Leader leader;
+    const auto outcome = [&leader] { return leader.ask(JobsPage{}).jobs.at(0).exit_code; };
+    REQUIRE(leader.settle(ClaimJob{"report", 1, noon, 3600}).state == State::Claimed);
+    const std::size_t size =
+        size_with_extension(leader.record, read_extension(leader.record).extension);
+    CHECK(leader.settle(ClaimJob{"report", 2, noon, 3600, 0}).state == State::Released);
+    CHECK_FALSE(outcome());
+    CHECK_FALSE(leader.ask(ClaimJob{"report", 2, noon, 3600}).exit_code);
+
+    const ClaimJob failure{"report", 1, noon, 3600, 7};
+    CHECK(leader.ask(failure).state == State::Waiting);
+    CHECK(leader.settle(failure).state == State::Released);
+    CHECK(size_with_extension(leader.record, read_extension(leader.record).extension) == size);
+    leader.elect();
+    CHECK(outcome() == 7);
+    CHECK(leader.ask(JobsPage{}).jobs.at(0).member == "m");
+    for (const Id id : {1U, 2U}) {
+        const Response repeat = leader.ask(ClaimJob{"report", id, noon, 3600});
+        CHECK(repeat.state == State::Taken);
+        CHECK(repeat.exit_code == 7);
+    }
+
+    leader.clocks.walls.assign(leader.clocks.voters, noon + 3600);
+    REQUIRE(leader.settle(ClaimJob{"report", 3, noon + 3600, 3600}).state == State::Claimed);
+    CHECK(leader.settle(failure).state == State::Released);
+    CHECK_FALSE(outcome());
+    leader.clocks.walls.assign(leader.clocks.voters, noon + 9000);  // the run outlasts its period
+    leader.settle(ClaimJob{"report", 3, noon + 3600, 3600, 0});
+    CHECK(outcome() == 0);
+
+    CHECK(leader.settle(ClaimJob{"other", 4, noon + 9000, 3600, 0}).state == State::Released);
+    CHECK(leader.ask(JobsPage{}).jobs.size() == 1);
+}

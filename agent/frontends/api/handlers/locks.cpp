@@ -43,7 +43,8 @@ void answer_lock_call(const LockCall& call, const locks::Reply& reply, bool is_h
                 .token = reply.token,
                 .slot = reply.slot,
                 .cluster = cluster_id == 0 ? Bytes() : hex16(cluster_id),
-                .grace = std::chrono::milliseconds(reply.grace_ms)});
+                .grace = std::chrono::milliseconds(reply.grace_ms),
+                .exit_code = reply.exit_code});
 }
 
 // Fills in the names and members that the leader does not know from this agent's job events.
@@ -122,6 +123,10 @@ public:
         submit(request.to_claim(), call);
     }
 
+    void finish(const JobFinishRequest& request, const LockCall& call) {
+        submit(request.to_claim(), call);
+    }
+
     void revoke(const LockRevokeRequest& request, const LockCall& call) {
         submit(locks::Revoke{request.name, request.token}, call);
     }
@@ -172,6 +177,7 @@ void add_lock_handlers(Router& router, Backend& backend) {
     router.add(commands::lock_release, &LockHandlers::release, handlers);
     router.add(commands::lock_unkeep, &LockHandlers::unkeep, handlers);
     router.add(commands::job_claim, &LockHandlers::claim, handlers);
+    router.add(commands::job_finish, &LockHandlers::finish, handlers);
     router.add(commands::locks, &LockHandlers::list, handlers);
     router.add(commands::lock_revoke, &LockHandlers::revoke, handlers);
     router.add(commands::job_remove, &LockHandlers::remove_job, handlers);

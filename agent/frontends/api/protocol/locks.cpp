@@ -91,6 +91,18 @@ locks::ClaimJob JobClaimRequest::to_claim() const {
     return {name, id, start, static_cast<std::uint64_t>(every / std::chrono::seconds(1))};
 }
 
+Result<void> JobFinishRequest::validate() const {
+    if (!exit_code || *exit_code > UINT8_MAX)
+        return Error{"field ExitCode: expected 0 for a success, or 1 to 255 for a failure"};
+    return claim.validate();
+}
+
+locks::ClaimJob JobFinishRequest::to_claim() const {
+    locks::ClaimJob finished = claim.to_claim();
+    finished.exit_code = static_cast<std::uint8_t>(*exit_code);
+    return finished;
+}
+
 Result<void> LockRevokeRequest::validate() const {
     return check_lock_request(locks::Revoke{name, token});
 }
@@ -152,8 +164,8 @@ JobsReply JobsReply::of(const std::vector<locks::JobEntry>& entries) {
     };
     JobsReply reply;
     for (const locks::JobEntry& entry : entries) {
-        reply.jobs.push_back(
-            {job_id(entry.hash), entry.name, entry.member, to_ns(entry.start), to_ns(entry.end)});
+        reply.jobs.push_back({job_id(entry.hash), entry.name, entry.member, to_ns(entry.start),
+                              to_ns(entry.end), entry.exit_code});
     }
     std::stable_sort(reply.jobs.begin(), reply.jobs.end(), [](const JobInfo& a, const JobInfo& b) {
         return !a.name.empty() && (b.name.empty() || a.name < b.name);

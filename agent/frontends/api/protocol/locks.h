@@ -59,6 +59,8 @@ struct LockReply {
     std::uint64_t slot = 0;   // from 0
     Bytes cluster = {};       // 16 hex digits
     Duration grace = {};      // with the reason `grace`: the time until the grace period ends
+    std::optional<std::uint64_t> exit_code =
+        {};  // `taken`: that of the run, once it has reported it
 
     Fields fields() {
         return {{"State", state},
@@ -68,7 +70,8 @@ struct LockReply {
                 {"Token", token, Field::Decimal},
                 {"Slot", slot},
                 {"ClusterID", cluster},
-                {"Grace", grace, Field::OmitIfEmpty}};
+                {"Grace", grace, Field::OmitIfEmpty},
+                {"ExitCode", exit_code, Field::OmitIfEmpty}};
     }
 };
 
@@ -105,6 +108,21 @@ struct JobClaimRequest {
 
     Fields fields() {
         return {{"Name", name}, {"ID", id, Field::Decimal}, {"Start", start}, {"Every", every}};
+    }
+    Result<void> validate() const;
+    // REQUIRES: validate() returns no error.
+    locks::ClaimJob to_claim() const;
+};
+
+// Stores the outcome of a run with its claim. The state is `released` even if the claim is gone.
+struct JobFinishRequest {
+    JobClaimRequest claim = {};
+    std::optional<std::uint64_t> exit_code = {};  // required
+
+    Fields fields() {
+        Fields all = claim.fields();
+        all.emplace_back("ExitCode", exit_code);
+        return all;
     }
     Result<void> validate() const;
     // REQUIRES: validate() returns no error.
@@ -211,13 +229,15 @@ struct JobInfo {
     Bytes member = {};          // the member that claimed the last period; empty if unknown
     std::int64_t start_ns = 0;  // of that period
     std::int64_t end_ns = 0;
+    std::optional<std::uint64_t> exit_code = {};  // of that period's run, once it has reported it
 
     Fields fields() {
         return {{"ID", "id", id},
                 {"Name", "name", name, Field::JsonNullIfEmpty},
                 {"Member", "member", member, Field::JsonNullIfEmpty},
                 {"Start", "start", start_ns, Field::Timestamp},
-                {"End", "end", end_ns, Field::Timestamp}};
+                {"End", "end", end_ns, Field::Timestamp},
+                {"ExitCode", "exit_code", exit_code, Field::OmitIfEmpty}};
     }
 };
 
@@ -235,6 +255,7 @@ inline constexpr Command<LockReleaseRequest, LockReply> lock_release{"lock-relea
 inline constexpr Command<LockRequest, LockReply> lock_keep{"lock-keep", Write};
 inline constexpr Command<LockUnkeepRequest, LockReply> lock_unkeep{"lock-unkeep", Write};
 inline constexpr Command<JobClaimRequest, LockReply> job_claim{"job-claim", TakeLocks};
+inline constexpr Command<JobFinishRequest, LockReply> job_finish{"job-finish", TakeLocks};
 inline constexpr Command<LocksRequest, LocksReply> locks{"locks", Read};
 inline constexpr Command<LockRevokeRequest, LockReply> lock_revoke{"lock-revoke", Write};
 inline constexpr Command<NoBody, JobsReply> jobs{"jobs", Read};

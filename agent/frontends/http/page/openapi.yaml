@@ -379,7 +379,7 @@ components:
           type: array
           items:
             type: object
-            required: [id, name, member, start, end]
+            required: [id, name, member, start, end, exit_code]
             properties:
               id: {type: string, description: "12 hex digits, derived from the name"}
               name: {type: string, nullable: true, description: "Null if unknown"}
@@ -388,6 +388,7 @@ components:
               member_base64: {type: string}
               start: {type: string, format: date-time}
               end: {type: string, format: date-time}
+              exit_code: {type: integer, nullable: true, description: "Of that period's run; null until it has been reported"}
         reason: {type: string}
         reason_base64: {type: string}
         code: {type: string, enum: [no-voters, locks-unsupported]}
