@@ -25,7 +25,7 @@ struct Rollout {
         agents.configure(host, specs);
     }
     Bytes send() {
-        const Bytes payload = std::to_string(++sent);
+        Bytes payload = std::to_string(++sent);
         REQUIRE(sim.user_event(a, "deploy", payload));
         return payload;
     }
