@@ -73,7 +73,7 @@ void MemberController::join(std::vector<std::string> seeds, bool replay,
                 });
             driver_.submit(after_snapshot([this, pending, done](const RequestDone& result) {
                                api::JoinOutcome outcome = pending->outcome(result);
-                               outcome.is_lasting = node().rejoins_after_leave();
+                               outcome.is_lasting = node().rejoins_after_stop();
                                if (outcome.joined > 0)
                                    outcome.warning = former_address_warning(pending->peers());
                                done(std::move(outcome));
@@ -89,7 +89,8 @@ void MemberController::leave(bool for_good, Done done) {
             return done(result);
         done(Error{unsaved + ": this agent has left, but may rejoin when it is started again"});
     };
-    shutdown_.leave("requested by a client", for_good, after_snapshot(reply_to(on_left)));
+    shutdown_.leave("requested by a client", for_good ? LeaveKind::ForGood : LeaveKind::Requested,
+                    after_snapshot(reply_to(on_left)));
 }
 
 void MemberController::member_request(const MemberRequest& request, Done done) {

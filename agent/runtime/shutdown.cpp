@@ -36,15 +36,15 @@ Duration Shutdown::longest_leave() const {
     return broadcast_time_ + leave_grace + lease();
 }
 
-void Shutdown::leave(const char* reason, bool for_good, NodeDriver::Done done) {
+void Shutdown::leave(const char* reason, LeaveKind kind, NodeDriver::Done done) {
     if (!leaving_) {
         leaving_ = true;
         log_.info(std::string("leaving the cluster: ") + reason);
         hook_deadline_ = never;  // a leave overrides a stop for a restart
-        leave_deadline_ =
-            loop_.now() + longest_leave() + (for_good ? for_good_grace : Duration::zero());
+        leave_deadline_ = loop_.now() + longest_leave() +
+                          (kind == LeaveKind::ForGood ? for_good_grace : Duration::zero());
     }
-    driver_.submit(std::move(done), &Node::leave, for_good);
+    driver_.submit(std::move(done), &Node::leave, kind);
 }
 
 // A leader that simply exited would leave the cluster leaderless for a whole lease. Membership

@@ -23,8 +23,8 @@ public:
              const journal::Journal& journal, Log& log, const cluster::Config& timing,
              std::function<void()> on_exit);
 
-    // Starts a graceful leave. `reason` is logged. With `for_good`, a voter asks to be replaced.
-    void leave(const char* reason, bool for_good, NodeDriver::Done done);
+    // Starts a graceful leave. `reason` is logged.
+    void leave(const char* reason, LeaveKind kind, NodeDriver::Done done);
     // Resigns leadership and exits without leaving.
     void stop_for_restart();
     // Call when the node reports that its leave is complete.

@@ -266,8 +266,8 @@ RequestId World::join_endpoints(HostId id, const std::vector<Endpoint>& peers) {
     return *submit(id, "is told to join", &Node::join, peers, /*replay=*/false);
 }
 
-RequestId World::leave(HostId id) {
-    return *submit(id, "is told to leave", &Node::leave, /*for_good=*/false);
+RequestId World::leave(HostId id, LeaveKind kind) {
+    return *submit(id, "is told to leave", &Node::leave, kind);
 }
 
 std::optional<RequestId> World::member_request(HostId id, const MemberRequest& request) {

@@ -100,7 +100,7 @@ public:
 
     RequestId join(HostId id, const Hosts& peers);
     RequestId join_endpoints(HostId id, const std::vector<Endpoint>& peers);
-    RequestId leave(HostId id);
+    RequestId leave(HostId id, LeaveKind kind = LeaveKind::Requested);
     RequestId force_leave(HostId id, BytesView name, bool prune);
     // Returns nullopt if the node rejects the request.
     std::optional<RequestId> member_request(HostId id, const MemberRequest& request);

@@ -9,6 +9,8 @@ constexpr char members_awaited[] = "waiting";
 // The run had waited in vain for the members left behind. Snapshot::left stays set until the node
 // meets a member, although that run has not left.
 constexpr char members_gone[] = "gone";
+// The run has left only because it was stopped, so the next one looks for the members.
+constexpr char members_kept[] = "stopped";
 
 // Returns true if the members that the previous run saved as failed or left are presumably still
 // gone. That holds only after a mere restart of an agent that had stopped looking for them, so that
@@ -50,6 +52,14 @@ Bytes save_wait(bool awaits_members, bool keeps_leave) {
     if (awaits_members)
         return members_awaited;
     return keeps_leave ? members_gone : "";
+}
+
+Bytes save_stop() {
+    return members_kept;
+}
+
+bool has_only_stopped(const Snapshot& snapshot) {
+    return snapshot.awaited_members == members_kept;
 }
 
 }  // namespace muster

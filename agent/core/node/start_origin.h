@@ -31,5 +31,8 @@ Expectation expectation_at_start(const Snapshot& snapshot, BytesView self,
 // Returns the value of Snapshot::awaited_members, by which a run tells the next one how its wait
 // stood. `keeps_leave` is true if the run has not left, but keeps an earlier leave in force.
 Bytes save_wait(bool awaits_members, bool keeps_leave);
+// Returns that value for a run whose leave is only a stop, which has_only_stopped() recognises.
+Bytes save_stop();
+bool has_only_stopped(const Snapshot& snapshot);
 
 }  // namespace muster

@@ -21,7 +21,7 @@ struct JoinFailure {
 struct JoinOutcome {
     std::size_t joined = 0;
     std::vector<JoinFailure> failed;
-    bool is_lasting = true;    // the agent will look for its cluster after a leave
+    bool is_lasting = true;    // the agent will look for its cluster after a clean stop
     std::string warning = {};  // why a successful join has not taken effect
 };
 

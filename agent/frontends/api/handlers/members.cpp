@@ -68,9 +68,8 @@ JoinReply join_reply(const JoinOutcome& outcome) {
     JoinReply reply{outcome.joined, std::move(failed), outcome.warning};
     if (outcome.joined > 0 && !outcome.is_lasting && reply.warning.empty()) {
         reply.warning =
-            "this agent has no seeds, so it will not rejoin by itself after a clean stop or "
-            "reboot: "
-            "add a member's address to the setting `join`";
+            "this agent has no seeds and no data directory, so it will not rejoin by itself after "
+            "a clean stop or reboot: add a member's address to the setting `join`";
     }
     return reply;
 }
