@@ -137,11 +137,9 @@ void check_seeds(const Facts& facts, Report& out) {
     }
     if (facts.left_without_seeds) {
         out.add({"this agent is alone and is not trying to rejoin",
-                 "it left its cluster gracefully before it was restarted, and has no seeds from "
-                 "that time",
-                 "run muster join ADDRESS with any member's address; to rejoin automatically, set "
-                 "`join` or "
-                 "`cluster.rejoin_after_leave`"});
+                 "it left its cluster with `muster leave`, or its seeds were replaced while it was "
+                 "stopped",
+                 "run muster join ADDRESS with any member's address"});
     }
     if (!facts.own_seed.empty()) {
         out.add({"this agent is alone: every seed is its own advertised address",
