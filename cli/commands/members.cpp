@@ -449,9 +449,8 @@ void add_member_commands(CommandTable& table) {
         {"join", Topic::Members, "Join a cluster through one or more members",
          "join 10.0.0.1 10.0.0.2:7946",
          "The join succeeds if at least one other member is reached. A seed may also be :PORT for "
-         "127.0.0.1, or the name of an SRV record. The configured seeds do not change, so a host "
-         "without seeds or an identity may stay alone after a clean stop, unless it has "
-         "`cluster.rejoin_after_leave`.\n\n"
+         "127.0.0.1, or the name of an SRV record. The agent remembers the members until you run "
+         "`muster leave`.\n\n"
          "--replay affects only the first join after the agent starts, so it does nothing once the "
          "agent has joined through its seeds. An agent that rejoins by itself, from its data "
          "directory, or that its former cluster finds, receives the recent events that it "
@@ -459,6 +458,8 @@ void add_member_commands(CommandTable& table) {
          R"(JSON: {"joined":2, "failed":[{"seed":"10.0.0.3", "error":"..."}]})"});
     table.add<LeaveCluster>(
         {"leave", Topic::Members, "Leave the cluster gracefully and stop the agent", "leave",
+         "Unless the host has seeds or an identity, its agent stays out of the cluster when it is "
+         "started again.\n\n"
          "A voter that leaves remains a voter. With --for-good, the leader replaces it with a "
          "spare. If this host was the leader, that happens about 30 s after the command returns. "
          "With --for-good, the command warns if the host is still a voter. Run `muster wait "
