@@ -100,8 +100,8 @@ bool awaits_members(StartPhase phase, StartOrigin origin) {
     return is_looking(phase) && origin != StartOrigin::Survivor;
 }
 
-bool is_newcomer(StartPhase phase, StartOrigin origin) {
-    return is_new(origin) && !has_view(phase);
+bool is_outsider(StartPhase phase, StartOrigin origin, bool has_left) {
+    return is_new(origin) ? !has_view(phase) : has_left && awaits_members(phase, origin);
 }
 
 }  // namespace muster

@@ -44,7 +44,8 @@ bool knows_cluster(StartPhase phase);
 // Returns true while the node looks for its cluster, unless it knows that the members are gone.
 // What it says about members and the leader may then change without a member event.
 bool awaits_members(StartPhase phase, StartOrigin origin);
-// Returns true while the node has never known another member, and still expects to meet one.
-bool is_newcomer(StartPhase phase, StartOrigin origin);
+// Returns true while the node expects to meet a cluster that does not count it yet, because the
+// node is new or its previous run has left.
+bool is_outsider(StartPhase phase, StartOrigin origin, bool has_left);
 
 }  // namespace muster
