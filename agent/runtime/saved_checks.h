@@ -8,8 +8,9 @@
 namespace muster {
 
 // Sets `checks` and `service_counter` of `node.snapshot` to the state to continue from. That state
-// is empty after a reboot or a rename. After an upgrade from a version that saved no checks, it
-// comes from the journal. `checks` always gets a value, with the kernel's `boot_id`.
+// is empty after a reboot or a rename, and in a new container unless the restart was planned. After
+// an upgrade from a version that saved no checks, it comes from the journal. `checks` always gets a
+// value, with the kernel's `boot_id`.
 //
 // Blocks on the disk. REQUIRES: `has_rebooted` is set, the journal is open, and this run has
 // recorded nothing.
