@@ -209,6 +209,12 @@ void World::move_to_address_of(HostId id, HostId former) {
     owners_[host.address] = id;
 }
 
+void World::reroute(const Endpoint& address, HostId host) {
+    for (std::uint32_t index = 0; index < owners_.size(); ++index)
+        if (endpoint_of(index) == address)
+            owners_[index] = host;
+}
+
 void World::set_keys(HostId id, const swim::Keyring& keyring) {
     at(id).keys = keyring;
     reseal(at(id));

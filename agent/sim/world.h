@@ -90,11 +90,14 @@ public:
     void move_to_address_of(HostId id, HostId former);
     // Adds another address that routes to the host. The node does not know about it.
     Endpoint add_address(HostId host) { return endpoint_of(new_address(host)); }
+    // Makes such an address route to another host, as a load balancer does.
+    void reroute(const Endpoint& address, HostId host);
     // These two take effect at once, also for a running process.
     void set_keys(HostId id, const swim::Keyring& keyring);
     void set_verify(HostId id, swim::Verify verify);
     // Sets the seeds that the resolver returns to the host.
     void set_seeds(HostId id, const Hosts& seeds);
+    void add_seed(HostId host, const Endpoint& seed) { at(host).seeds.push_back(seed); }
 
     // ---- requests to a node; REQUIRES: its process is running ----
 

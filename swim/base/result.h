@@ -33,6 +33,7 @@ enum class ErrorCode : std::uint8_t {
     RequestTooLarge,    // the request was not sent, because the agent would close the connection
     SeedDeclined,       // this agent takes the seed for a member of another cluster
     JoinRefused,        // the peer takes this agent for a member of another cluster
+    OwnAddress,         // a connection has led back to this agent
 };
 
 // `text` is for people: it states what went wrong and what was affected. Code branches on `code`,

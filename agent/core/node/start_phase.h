@@ -26,7 +26,7 @@ enum class StartOrigin : std::uint8_t {
 };
 
 enum class StartEvent : std::uint8_t {
-    NoSeeds,      // it has no seeds, or they have resolved to no address but its own
+    NoSeeds,      // it has no seeds, or all of them lead to the node itself
     Timeout,      // startup_period has passed
     StateMerged,  // a push/pull with another member is complete, whichever side began it
 };

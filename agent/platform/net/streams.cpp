@@ -127,7 +127,7 @@ bool Streams::Impl::is_own_dial(const tcp::endpoint& remote) {
     const Endpoint peer = from_socket(remote);
     for (const auto& [id, connection] : connections) {
         if (!id.inbound && from_socket(connection->local()) == peer) {
-            fail(*connection, Error{"that is this agent's own address"});
+            fail(*connection, Error{"that is this agent's own address", ErrorCode::OwnAddress});
             return true;
         }
     }
