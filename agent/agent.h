@@ -34,9 +34,9 @@
 
 namespace muster {
 
-// The exit code when most members consider this agent's name to be another host's. A restart with
-// the same configuration would fail in the same way.
-inline constexpr int exit_code_name_lost = 3;
+// The exit code when the cluster has evicted this host, or most members consider its name to be
+// another host's. A restart with the same configuration would fail in the same way.
+inline constexpr int exit_code_rejected = 3;
 
 struct AgentConfig {
     // The agent fills in advertise, bind_port, packet_overhead, has_seeds, services and the seed.

@@ -84,6 +84,7 @@ struct Host {
     swim::Verify verify;
     swim::Seal seal;                     // built from `keys` and `verify`
     std::uint64_t decrypt_failures = 0;  // datagrams that failed to decrypt
+    bool ignores_eviction = false;       // see World::ignore_eviction()
     Disk disk;
 
     ProcessState process = ProcessState::None;

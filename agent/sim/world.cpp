@@ -93,7 +93,10 @@ void World::boot(HostId id) {
     NodeConfig config = host.config;
     config.snapshot = options_.disks ? host.snapshot : std::exchange(host.snapshot, {});
     host.journal.load(config.snapshot);
+    const bool is_evicted = was_evicted(config) && !host.ignores_eviction;
     host.node.emplace(std::move(config));
+    if (is_evicted)
+        return transcript_.line(now_, id, "does not boot, because it was evicted");
     host.process = ProcessState::Running;
     run_ids_[id] = ++host.run_id;
     transcript_.line(now_, id, "boots");
@@ -417,6 +420,12 @@ void World::finish_input(Host& host, Effects&& effects) {
         host.seal.set_keys(*effects.keys);
     if (effects.has_new_host_list)
         save_host_list(host);
+    if (effects.is_evicted && !host.ignores_eviction) {
+        after(Duration::zero(), [this, id = host.id, run = host.run_id] {
+            if (running(id) && run_id(id) == run)
+                leave(id, LeaveKind::Stop);
+        });
+    }
     perform(host, effects);
     const std::uint64_t index = host.node->index();
     if (index != host.index) {

@@ -44,7 +44,8 @@ public:
     HostId add();
     std::size_t size() const { return hosts_.size(); }
     NodeConfig& config(HostId host) { return at(host).config; }  // used by the host's next process
-    // Starts the host's process. REQUIRES: it has no process.
+    // Starts the host's process, which exits at once if it has stored proof of its eviction.
+    // REQUIRES: it has no process.
     void boot(HostId id);
     void kill(HostId id);
     // Kills the process, if any, and starts a new one. It restores the snapshot if Options::disks
@@ -53,6 +54,8 @@ public:
     // Ends the process as SIGUSR1 does. Its final snapshot is kept for the next boot() even without
     // Options::disks, so a large cluster needs no memory for the others. REQUIRES: it is running.
     void stop_for_restart(HostId id);
+    // Makes the host's processes keep running after its eviction, as a compromised agent may.
+    void ignore_eviction(HostId host) { at(host).ignores_eviction = true; }
     void pause(HostId id);
     void resume(HostId id);
     // Holds back the host's incoming and outgoing messages while its timers keep running. This is

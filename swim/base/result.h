@@ -34,6 +34,7 @@ enum class ErrorCode : std::uint8_t {
     SeedDeclined,       // this agent takes the seed for a member of another cluster
     JoinRefused,        // the peer takes this agent for a member of another cluster
     OwnAddress,         // a connection has led back to this agent
+    Evicted,            // this host was evicted from its cluster
 };
 
 // `text` is for people: it states what went wrong and what was affected. Code branches on `code`,

@@ -41,6 +41,7 @@ struct FeatureEffects {
     std::optional<swim::Keyring> keys;  // replace the gossip keys before sending anything
     bool has_new_host_list = false;  // store HostDriver::list(), then call HostDriver::on_saved()
     std::vector<Bytes> readmitted_hosts;
+    bool is_evicted = false;  // a peer has proved that this host was evicted; leave, and exit
 };
 
 struct FeatureSnapshot {
@@ -52,6 +53,7 @@ struct FeatureSnapshot {
     Bytes roster = {};          // see services::Roster::save()
     Bytes host_addresses = {};  // see hosts::encode_addresses()
     Bytes former_events = {};   // see FormerEvents::save(); empty if an older version wrote it
+    Bytes eviction_proof = {};  // see hosts::find_eviction_proof()
     // How many of Snapshot::delivered_events precede the journal's last 1,000 changes. Not stored.
     std::size_t early_events = 0;
     Bytes awaited_settings = {};  // not empty if KvDriver was still waiting for them

@@ -41,12 +41,19 @@ struct List {
     Bytes sealed;
 };
 
-// Encrypts the contents for each listed host. Fails if they exceed a limit.
+// Encrypts the contents for each listed host, and adds proofs of eviction as far as they fit. Fails
+// if the contents exceed a limit.
 Result<Bytes> seal_list(const Contents& contents, const swim::Key& admin_key);
 // Returns nullopt if the list is damaged, forged or has no envelope for this host.
 std::optional<List> open_list(BytesView sealed, const swim::Key& host_key);
 // Returns true if the list was written for this host, even if it has been damaged since.
 bool has_envelope_for(BytesView sealed, const swim::Key& host_key);
+
+// Returns the list's proof that the host with this key was evicted, or an empty string. Only the
+// admin key can make one, and it never lists that host key again. So a proof holds whoever presents
+// it, and however old it is.
+Bytes find_eviction_proof(BytesView sealed, const swim::Key& host_key);
+bool is_eviction_proof(BytesView proof, const swim::Key& host_key);
 
 // Returns true if an agent that has `current` must adopt `next`.
 bool supersedes(const List& next, const List& current);
