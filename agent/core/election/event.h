@@ -22,6 +22,8 @@ struct Write {
     // copied to the other slot afterwards.
     AnnexPtr annex = {};
     std::size_t annex_slot = 0;
+    // If set, `slot` is all zeros and erases the state. Keep a copy of both files first.
+    bool sets_aside = false;
 };
 
 struct Event {

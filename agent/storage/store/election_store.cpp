@@ -1,5 +1,6 @@
 #include "agent/storage/store/election_store.h"
 
+#include <filesystem>
 #include <utility>
 
 #include "agent/storage/store/file_copy.h"
@@ -16,6 +17,23 @@ namespace {
 constexpr std::size_t max_election_writes = 2;
 constexpr std::uint64_t retirement_ticket = UINT64_MAX;
 constexpr Duration election_flush_timeout = std::chrono::seconds(1);
+
+// The votes are erased even if no copy can be made, because the next start would use them again.
+Result<void> set_votes_aside(const std::string& directory, ElectionFile& file,
+                             const election::Write& job) {
+    Result<void> copied;
+    for (const std::string& name : files_of(FileOwner::Voter)) {
+        if (const Result<void> result =
+                keep_copy(std::filesystem::path(directory) / name, "former");
+            !result) {
+            copied = Error{"no copy of the former votes was kept: " + result.error().text};
+        }
+    }
+    // Otherwise the next start would report the votes as lost.
+    (void)set_marker(directory + voter_marker, false);
+    const Result<void> erased = file.perform(job);
+    return erased ? copied : erased;
+}
 
 }  // namespace
 
@@ -36,14 +54,14 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     former_voter_ = *std::move(former);
     directory_ = directory;
     const std::string path = directory + "/" + files::election;
-    marker_ = directory + voter_marker;
+    const std::string marker = directory + voter_marker;
     const bool exists = ElectionFile::exists(path);
     const auto check_for_loss = [&](bool has_state, bool is_damaged) {
-        if (!has_state && (is_damaged || may_exist(marker_))) {
+        if (!has_state && (is_damaged || may_exist(marker))) {
             loss_ = path + (exists ? " is empty or damaged" : " is missing") +
                     "; this agent has lost its voter id and its votes (see `muster voters`)";
         }
-        (void)set_marker(marker_, has_state);  // a disk that refuses this is reported by the writes
+        (void)set_marker(marker, has_state);  // a disk that refuses this is reported by the writes
     };
     if (!candidate && !exists) {
         check_for_loss(/*has_state=*/false, /*is_damaged=*/false);
@@ -83,10 +101,12 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
 void ElectionStore::write(election::Write&& write) {
     const std::uint64_t ticket = write.ticket;
     const bool submitted =
-        worker_->submit(ticket, [file = file_, marker = marker_, job = std::move(write)] {
+        worker_->submit(ticket, [file = file_, directory = directory_, job = std::move(write)] {
+            if (job.sets_aside)
+                return set_votes_aside(directory, *file, job);
             Result<void> result = file->perform(job);
             if (result)
-                (void)set_marker(marker, true);
+                (void)set_marker(directory + voter_marker, true);
             return result;
         });
     MUSTER_ASSERT(submitted);

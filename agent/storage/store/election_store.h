@@ -60,7 +60,6 @@ private:
     std::string loss_;
     std::string directory_;
     Bytes former_voter_;
-    std::string marker_;                  // the path of the voter marker
     std::shared_ptr<ElectionFile> file_;  // shared, so a stalled write keeps it alive
     // Declared last so that it is destroyed first. Its thread calls into this object.
     std::unique_ptr<os::WorkerThread> worker_;

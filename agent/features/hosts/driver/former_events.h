@@ -1,6 +1,6 @@
 // FormerEvents keeps the user events that a host got under an earlier identity, or under none, out
 // of the cluster that has invited it (docs/internals/events.md, "A new identity"). It notices the
-// new identity, and decides how the cluster layer continues. Pure.
+// new identity, and decides how the cluster layer and the election continue. Pure.
 #pragma once
 
 #include <optional>
@@ -33,6 +33,7 @@ public:
 
 private:
     cluster::EventStart choose_start(const hosts::Contents& list, const Endpoint& inviter) const;
+    bool is_readmission(const hosts::Contents& list) const;
 
     const Core core_;
     const Bytes fingerprint_;  // of the identity; empty without one
