@@ -107,7 +107,7 @@ void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& reque
     const bool knows_voters =
         joins_.has_seeds() ? joins_.phase() == StartPhase::Joined : knows_cluster(joins_.phase());
     if (is_valid && !has_quorum_mode() && !std::holds_alternative<locks::Cancel>(request) &&
-        (knows_voters || !election_.may_use_voters())) {
+        ((knows_voters && !election_.is_on_hold()) || !election_.may_use_voters())) {
         locks::Reply& reply = replies_.emplace_back();
         reply.request = id;
         reply.reason = locks::Reason::NoVoters;
