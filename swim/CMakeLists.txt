@@ -16,6 +16,7 @@ add_library(muster_swim STATIC
     leave_acks.cpp
     member_table.cpp
     membership.cpp
+    missed_moves.cpp
     mtu_check.cpp
     output.cpp
     pinger.cpp
