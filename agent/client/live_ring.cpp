@@ -23,6 +23,8 @@ constexpr auto fast_poll_interval = std::chrono::seconds(1);
 
 // A restarted agent does not know the other members yet. Alone, it would own every key.
 constexpr auto restart_grace = std::chrono::seconds(3);
+// Without its agent, this host soon fails and the others take its keys. A restart is quicker.
+constexpr auto max_absence = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -48,7 +50,10 @@ struct LiveRing::Parts {
     std::string rejection;  // set if the agent rejected the request or its ring was unusable
     api::Clock::time_point trusted_from{};
     api::Clock::time_point joined_by{};  // an empty ring is ignored until then
-    std::mutex mutex;                    // guards `copy`
+    api::Clock::time_point
+        awaited_since{};         // when the last request was sent, or the last wait ended
+    api::Deadline own_keys_end;  // set from a failure until the agent's ring is trusted again
+    std::mutex mutex;            // guards `copy`
     std::condition_variable changed;
     RingCopy copy;
 
@@ -62,6 +67,7 @@ void LiveRing::Parts::publish(RingCopy now) {
 }
 
 bool LiveRing::Parts::refresh(api::Client& agent) {
+    awaited_since = api::Clock::now();
     const auto exported =
         agent.exchange(api::commands::ring_export, {.ring = name, .members_only = true},
                        {.deadline = deadline_in(timeout)});
@@ -78,7 +84,10 @@ bool LiveRing::Parts::refresh(api::Client& agent) {
     connection.record_success();
     const bool became_empty =
         copy && !copy->ring->set().members().empty() && exported->reply.members.empty();
-    if (api::Clock::now() < trusted_from || (became_empty && api::Clock::now() < joined_by))
+    if (api::Clock::now() < trusted_from)
+        return true;
+    own_keys_end.reset();
+    if (became_empty && api::Clock::now() < joined_by)
         return true;
     if (!copy || copy->fingerprint != (*built)->fingerprint || copy->replicas != (*built)->replicas)
         publish(*std::move(built));
@@ -98,13 +107,22 @@ void LiveRing::Parts::begin() {
 }
 
 void LiveRing::Parts::run() {
-    while (api::Client* const agent = connection.open(std::nullopt)) {
-        follow(*agent);
-        trusted_from = api::Clock::time_point::max();  // the agent may have restarted
+    while (!connection.stopped()) {
+        if (own_keys_end && api::Clock::now() >= *own_keys_end) {
+            own_keys_end.reset();
+            if (Result<RingCopy> others = without_self(copy))
+                publish(*std::move(others));
+        }
+        if (api::Client* const agent = connection.open(own_keys_end)) {
+            follow(*agent);
+            trusted_from = api::Clock::time_point::max();  // the agent may have restarted
+            own_keys_end = earlier(own_keys_end, awaited_since + max_absence);
+        }
     }
 }
 
 void LiveRing::Parts::follow(api::Client& agent) {
+    awaited_since = api::Clock::now();
     const Result<api::WatchReply> watch = agent.watch({.on = "ring-changed"});
     if (!watch && !agent.watch_rejected())
         return connection.record_failure(watch.error());
@@ -118,6 +136,7 @@ void LiveRing::Parts::follow(api::Client& agent) {
         const bool notifies = watch && !copy->ring->set().members().empty();
         const Duration interval = notifies ? Duration(poll_interval) : Duration(fast_poll_interval);
         connection.wait(trusted ? deadline_in(interval) : api::Deadline(trusted_from));
+        awaited_since = api::Clock::now();
         while (!connection.stopped() && agent.has_record()) {
             const auto record = agent.next_record(api::Clock::now() + api::partial_record_timeout);
             if (!record)

@@ -40,13 +40,19 @@ muster_owners() {
 # muster_mine [--ring NAME] [--] KEY...: prints the keys whose primary owner is this host, one per
 # line. Returns 4 if there are none. Use -- if a key starts with -. Waits up to 12 s for the ring of
 # an agent that is starting. An agent that has none by then is new, and owns no key until it joins.
+# Waits up to 5 s for an agent that is down, after which this host owns no key either.
 muster_mine() {
     _muster_ring='' _muster_keys=''
     [ "${1-}" != --ring ] || { _muster_ring=$2 && shift 2; }
     [ "${1-}" != -- ] || { _muster_keys=-- && shift; }
-    _muster_wait=12
-    while { muster ring owners ${_muster_ring:+--ring "$_muster_ring"} key 2>&1 || true; } | grep -q 'not joined yet'; do
-        [ $((_muster_wait -= 1)) -ge 0 ] || return 4
+    _muster_wait=12 _muster_absence=5
+    while :; do
+        _muster_output=$(muster ring owners ${_muster_ring:+--ring "$_muster_ring"} key 2>&1) && break
+        case $_muster_output in
+            *'not joined yet'*) [ $((_muster_wait -= 1)) -ge 0 ] || return 4 ;;
+            *'no agent answers'*) [ $((_muster_absence -= 1)) -ge 0 ] || { printf '%s\n' "$_muster_output" >&2 && return 4; } ;;
+            *) break ;;
+        esac
         sleep 1
     done
     # Keep the name JSON-escaped, because it is compared with JSON output.

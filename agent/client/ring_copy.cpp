@@ -22,6 +22,20 @@ Result<RingCopy> copy_ring(const api::RingExportReply& exported, const RingCopy&
                     static_cast<std::size_t>(exported.replicas)});
 }
 
+Result<RingCopy> without_self(const RingCopy& copy) {
+    const ring::MemberSet& before = copy->ring->set();
+    std::vector<ring::Member> others = before.members();
+    if (std::erase_if(others, [&](const auto& each) { return each.name == copy->self; }) == 0)
+        return copy;
+    auto set = std::make_shared<const ring::MemberSet>(before.placement(), std::move(others));
+    std::string fingerprint = ring::fingerprint_text(set->fingerprint());
+    Result<ring::SharedRing> ring = ring::Ring::build(std::move(set), *copy->ring);
+    if (!ring)
+        return ring.error();
+    return std::make_shared<const Ring::Parts>(
+        Ring::Parts{*std::move(ring), std::move(fingerprint), copy->self, copy->replicas});
+}
+
 std::string Ring::owner(std::string_view key) const {
     const std::uint32_t rank = parts_->ring->owner(key);
     return rank == ring::no_rank ? std::string() : parts_->ring->set().members()[rank].name;

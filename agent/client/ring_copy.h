@@ -23,5 +23,8 @@ using RingCopy = std::shared_ptr<const Ring::Parts>;
 // Builds the ring, reusing the unchanged parts of `before`, which may be null. Returns an error if
 // the ring cannot be built or its fingerprint differs from the agent's.
 Result<RingCopy> copy_ring(const api::RingExportReply& exported, const RingCopy& before);
+// Returns the ring that the other members use once this host has failed, which may be `copy`
+// itself.
+Result<RingCopy> without_self(const RingCopy& copy);
 
 }  // namespace muster::client

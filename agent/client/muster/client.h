@@ -270,9 +270,9 @@ private:
     std::shared_ptr<const Parts> parts_;
 };
 
-// A local copy of one of the agent's rings, kept current by a background thread. The last ring
-// stays in use while the agent is unreachable and for 3 s after it returns, because an agent that
-// has just started does not know the other members yet.
+// A local copy of one of the agent's rings, kept current by a background thread. After 5 s
+// without the agent, the copy drops this host, whose keys the others take over. The copy stays in
+// use for 3 s after the agent returns, because that does not know the other members yet.
 class LiveRing {
 public:
     // Blocks until the first copy has arrived. `name` selects a [[ring]] in the agent's
