@@ -31,6 +31,7 @@ muster_test(sim_tests
     machine_test.cpp
     majority_test.cpp
     minority_test.cpp
+    missed_move_test.cpp
     push_pull_schedule_test.cpp
     snapshot_test.cpp
     guarantees_test.cpp
@@ -61,7 +62,7 @@ muster_test(hosts_sim_tests former_events_test.cpp host_list_test.cpp hosts_test
     APART former_events_test host_list_test hosts_test separation_test settings_test)
 # A cluster's life: months of shutdowns, cuts, rebuilds and edits.
 muster_test(life_sim_tests life/boot_test.cpp life/event_audit.cpp life/fleet.cpp life/life_storm_test.cpp
-    life/search_test.cpp LIBS muster_sim_vocabulary)
+    life/search_test.cpp life/standing_storm_test.cpp life/standing_test.cpp LIBS muster_sim_vocabulary)
 # Hooks through the same kinds of faults, judged by the calls that arrive.
 muster_test(hook_sim_tests life/fleet.cpp hooks/hook_agents.cpp hooks/receiver.cpp hooks/hook_storm_test.cpp
     hooks/move_storm_test.cpp hooks/quorum_hook_test.cpp hooks/rollout_test.cpp

@@ -50,7 +50,9 @@ public:
         sim_.restart(host);
         REQUIRE(sim_.run_until([&] { return sim_.sees(host, id, Status::Alive); }, 30s));
     }
+    // The host's agent keeps running, as a compromised one would.
     void evict(HostId host) {
+        sim_.ignore_eviction(host);
         const hosts::List list = *sim_.node(id).feature<HostDriver>().list();
         publish(hosts::with_new_key({&list, 1}, sim_.name(host), key_of(++key_), list_key()));
         sim_.run_for(1min);
@@ -296,6 +298,75 @@ TEST_CASE(
     sim.run_for(repair);
     CHECK(deployed(sim, host) == Payloads{"seen", "missed"});
     CHECK(deployed(sim, first.id) == Payloads{"seen", "missed"});
+}
+
+TEST_CASE("Former votes: a host that is enrolled again in its own cluster keeps its votes") {
+    const std::string how = GENERATE("new admin key", "readmission", "late readmission");
+    CAPTURE(how);
+    Sim sim{GENERATE(from_range(seeds(2))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId voter = sim.add();
+    sim.config(voter).election->config.candidate = true;
+    sim.config(voter).election->config.expect = 1;
+    first.enrol(voter);
+    REQUIRE(sim.run_until([&] { return sim.leader(voter).self; }, 1min));
+    const election::HardState before = sim.node(voter).election()->stored_state();
+    sim.kill(voter);
+    how == "new admin key" ? first.init('b') : first.evict(voter);
+    HostId inviter = first.id;
+    if (how == "late readmission") {  // neither the key nor the inviter is known to the voter
+        first.evict(first.enrol(sim.add()));
+        inviter = first.enrol(sim.add());
+    }
+    first.invite(voter, inviter);
+    first.start(voter);
+    REQUIRE(sim.run_until([&] { return sim.leader(voter).self; }, 1min));
+    const election::HardState after = sim.node(voter).election()->stored_state();
+    CHECK(after.id == before.id);
+    CHECK(after.record->cluster == before.record->cluster);
+}
+
+TEST_CASE("Former events: a first host gets the event of a second host that has just moved") {
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    Founder first(sim, 'a');
+    const HostId host = sim.add();
+    sim.boot(host);
+    sim.run_for(5s);
+    sim.kill(host);
+    sim.move(host);
+    sim.block(host, first.id, Traffic::Datagrams);
+    first.enrol(host);
+    REQUIRE(sim.user_event(host, "deploy", "early"));
+    for (int i = 0; i < 8; ++i) {  // push/pulls overtake the gossip
+        sim.run_for(500ms);
+        sim.join(host, {first.id});
+    }
+    sim.heal();
+    sim.run_for(repair);
+    CHECK(deployed(sim, first.id) == Payloads{"early"});
+}
+
+TEST_CASE("Former events: a rebuilt first host that a moving peer finds runs no old event") {
+    const bool joins_itself = GENERATE(false, true);
+    CAPTURE(joins_itself);
+    Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
+    const HostId first = start_with_keyring(sim, 'a');
+    const HostId peer = start_with_keyring(sim, 'a', {first});
+    deploy(sim, peer, "old");
+    sim.kill(first);
+    sim.kill(peer);
+    sim.copy_disk(sim.add(), first);
+    sim.clear_journal(first);
+    sim.boot(first);
+    if (joins_itself)
+        sim.join_endpoints(first, {sim.add_address(first)});
+    sim.run_for(5s);
+    sim.move(peer);
+    sim.boot(peer);
+    sim.run_for(10s);
+    deploy(sim, peer, "new");
+    sim.run_for(repair);
+    CHECK(deployed(sim, first) == Payloads{"new"});
 }
 
 TEST_CASE("Former events: a host with a shared keyring catches up only in its own cluster") {

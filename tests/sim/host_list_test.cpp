@@ -63,6 +63,37 @@ TEST_CASE("Host list: only listed hosts open it, and a name invited again has an
     CHECK(open_list(again.sealed, derive_host_key(long_key('!'), "n3", 3)));
 }
 
+TEST_CASE("Host list: it proves an eviction only to the identity that was evicted") {
+    const List evicted = changed({first_list()}, "n3", 'b');
+    const List again = list_of(with_host(evicted.contents, "n3", long_key('C')));
+    const swim::Key readmitted = derive_host_key(long_key('!'), "n3", 3);
+    CHECK(find_eviction_proof(first_list().sealed, key_of_host("n3")).empty());
+    for (const List& list : {evicted, again, changed({again}, "n4", 'd')}) {
+        const Bytes proof = find_eviction_proof(list.sealed, key_of_host("n3"));
+        CHECK(is_eviction_proof(proof, key_of_host("n3")));
+        CHECK_FALSE(has_envelope_for(list.sealed, key_of_host("n3")));
+        for (const swim::Key& other : {key_of_host("n2"), readmitted}) {
+            CHECK(find_eviction_proof(list.sealed, other).empty());
+            CHECK_FALSE(is_eviction_proof(proof, other));
+        }
+    }
+    CHECK_FALSE(is_eviction_proof("", key_of_host("n3")));
+    // Another admin key cannot prove it, even with the same contents.
+    const Bytes foreign = *seal_list(evicted.contents, long_key('?'));
+    CHECK(find_eviction_proof(foreign, key_of_host("n3")).empty());
+}
+
+TEST_CASE("Host list: proofs take no room from hosts, and the latest eviction gets what is left") {
+    Contents contents = changed({first_list()}, "n2", 'b').contents;
+    while (contents.listed_count() < max_listed)
+        contents.counters["host-" + std::to_string(contents.counters.size())] = 1;
+    const List full = list_of(contents);
+    CHECK(full.contents.listed_count() == max_listed);
+    CHECK(find_eviction_proof(full.sealed, key_of_host("n2")).empty());
+    const List evicted = changed({full}, "n4", 'c');
+    CHECK_FALSE(find_eviction_proof(evicted.sealed, key_of_host("n4")).empty());
+}
+
 TEST_CASE("Host list: a change to any byte is noticed, also in another host's envelope") {
     const Bytes sealed = first_list().sealed;
     for (std::size_t i = 0; i < sealed.size(); ++i) {

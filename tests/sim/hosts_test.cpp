@@ -50,8 +50,11 @@ public:
         sim_.set_seeds(host, {via});
         sim_.restart(host);
     }
-    // Starts an eviction or, without a host, a rotation.
+    // Starts an eviction or, without a host, a rotation. The evicted agent keeps running, as a
+    // compromised one would.
     void change_key(HostId via, std::optional<HostId> evicted = {}) {
+        if (evicted)
+            sim_.ignore_eviction(*evicted);
         sim_.refresh_hosts(via);
         sim_.run_for(1500ms);
         std::vector<hosts::List> lists{*driver(via).list()};

@@ -82,7 +82,7 @@ void SmallCluster::stop_for_restart(HostId host) {
 }
 
 void SmallCluster::leave(HostId host) {
-    world_.leave(host);
+    world_.leave(host, LeaveKind::Stop);
     world_.run_until([&] { return !world_.running(host); }, 1min);
 }
 

@@ -83,7 +83,7 @@ void Fleet::wipe(HostId host) {
 void Fleet::stop(HostId host, bool is_clean) {
     if (!is_clean)
         return sim_.kill(host);
-    sim_.leave(host);
+    sim_.leave(host, LeaveKind::Stop);
     REQUIRE(sim_.run_until([&] { return !sim_.running(host); }, 1min));
 }
 

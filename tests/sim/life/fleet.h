@@ -17,7 +17,7 @@ public:
 
     // Makes a stopped host belong to the cluster. An invitation needs a running member.
     void install(HostId host);
-    // Removes a host, and evicts it if it was invited. It may keep running.
+    // Removes a host, and evicts it if it was invited. Its agent then exits on the proof.
     void remove(HostId host);
     void rename(HostId host);  // REQUIRES: it is stopped
     void wipe(HostId host);    // keeps the configuration and the identity; REQUIRES: it is stopped

@@ -189,6 +189,7 @@ private:
             own_.reunite(heal_bound);
             if (credentials_ != Credentials::Invitations || coin())
                 own_.stop(old, coin());
+            sim_.ignore_eviction(old);
             own_.remove(old);
             replace_seed(old);
             sim_.run_for(10s);
@@ -247,6 +248,7 @@ private:
         sim_.boot(host);
         other_.reunite(heal_bound);
         events_.exchange(other_);
+        sim_.ignore_eviction(host);
         other_.remove(host);
         send_outside(host, /*races_ahead=*/rarely());
         enrol_used(host);
@@ -258,6 +260,7 @@ private:
         if (without_voters(own_.hosts()).empty())
             enrol_lone_host();
         const HostId host = one(without_voters(own_.hosts()));
+        sim_.ignore_eviction(host);
         own_.remove(host);
         sim_.run_for(1min);
         const std::vector<Bytes> missed = events_.exchange(own_);
