@@ -98,6 +98,12 @@ def a_new_admin_key_locks_out_a_host_that_has_left(hosts):
 GOSSIP_SECONDS = 5  # A shared setting reaches every member well within this time.
 
 
+def ignore_eviction(hosts, name):
+    """An agent gets the proof of its eviction only by asking for the host list. It can still answer requests."""
+    hosts.must(name, "nft 'add table inet deaf; add chain inet deaf out { type filter hook output priority 0; };"
+                     " add rule inet deaf out tcp dport 7946 reject with tcp reset'")
+
+
 def release(hosts, name):
     return hosts.must(name, "muster kv get release").strip()
 
@@ -183,6 +189,7 @@ def a_downgrade_does_not_let_an_evicted_host_back_in(hosts):
     hosts.must("n3", "muster kv put release v7 --wait")
     hosts.perform("copy n1 n3 muster-admin.key")
     hosts.until("n3", """muster hosts --json | jq -e 'all(.hosts[]; .state == "current")'""")
+    ignore_eviction(hosts, "n1")
     hosts.must("n3", "muster evict n1")
     hosts.must("n1", "muster kv put release forged")
 
@@ -425,16 +432,16 @@ def a_forced_rotation_locks_out_a_host_that_has_left_until_it_gets_the_keyring(h
     give_the_current_keyring(hosts, "n3")
 
 
-# ---- Packets that cannot be decrypted, from an evicted host ----
+# ---- An evicted host returns ----
 
 def readmit_a_host(hosts, status):
     take_down(hosts, "n3", status)
     hosts.must("n1", "muster evict n3")
     hosts.must("n1", f"cp {KEYRING} /mnt/current")
     hosts.must("n3", f"install -m 600 /mnt/current {KEYRING}")  # The page says that this does not help.
-    check_locked_out(hosts, "n3")
-    hosts.until("n1", "(muster doctor || true) | grep 'cannot be decrypted'")
-    hosts.until("n3", """(muster doctor || true) | grep "this host is not in the cluster's host list" """)
+    hosts.run("n3", "systemctl start musterd")
+    hosts.until("n3", "! pgrep -x musterd")
+    check("n3" not in statuses(hosts, "n1"), "n1 lists n3")
     hosts.must("n3", "systemctl disable musterd")  # "Remove a host" does that.
     follow(hosts, "n1", block("security.md", "Readmit a host"))
     hosts.must("n3", "systemctl is-enabled musterd")

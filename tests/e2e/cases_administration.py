@@ -22,7 +22,7 @@ def an_eviction_survives_a_restore_and_is_undone_only_on_request(run):
     backup = back_up(first)
     admin.run(first, "evict", second.name, "--yes")
     check("was evicted" in succeeds(first, "explain", second.name).stdout, "the explanation")
-    wait_until(lambda: second.cli("doctor").stdout.startswith("this host is not in"), 60, "the first finding")
+    check_equal(second.wait_ended(60), 3, "the exit code of the evicted agent")
 
     first.kill()
     for _ in range(2):

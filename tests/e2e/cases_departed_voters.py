@@ -48,7 +48,7 @@ def voters_remove_counts_on_a_voter_that_runs_again_but_has_not_rejoined(run):
     agents = [agent.start() for agent in new_agents(run.cluster(), 3, rpc=False, extra=["--voter", "--expect=3"])]
     succeeds(agents[0], "join", agents[1].ip, agents[2].ip)
     leader, restarted, third = leader_first(agents)
-    restarted.terminate()
+    restarted.leave()
     restarted.start()
     succeeds(leader, "wait", f"--member={restarted.name}=left", "--timeout=30s")
     succeeds(leader, "voters", "remove", third.name, "--forward")

@@ -23,7 +23,7 @@ def restart_without_peer(run, joins_other_cluster):
     peer = cluster.add("muster", "former-peer").start()
     agent = cluster.add("muster", "a", data=True, config=config).start(peer)
     cluster.converge()
-    agent.terminate()
+    agent.terminate() if joins_other_cluster else agent.leave()
     agent.start(*([cluster.add("muster", "b").start()] if joins_other_cluster else []))
     reap = wait_until(lambda: [row for row in history(agent) if row["event"] == "member-reap"], 40, "the reap")[0]
     agent.cli("event", "end")
@@ -41,7 +41,7 @@ def restart_without_peer(run, joins_other_cluster):
 
 
 @case(budget=120, needs="muster")
-def a_reboot_without_seeds_reports_running_peers_only_together_with_failures(run):
+def a_start_after_a_leave_reports_running_peers_only_together_with_failures(run):
     check_equal(restart_without_peer(run, False), ["hook ends", "stream ends", "watch ends"], "the receivers")
 
 

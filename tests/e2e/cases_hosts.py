@@ -71,15 +71,12 @@ def an_evicted_host_is_shut_out_and_the_others_keep_their_leader_and_lock(run):
     check_no_failures(rest)
     check_equal(first.json("keys", "status")["agree"], True, "keys status")
 
-    restart(evicted)
-    succeeds(evicted, "join", first.ip, code=1)
-    wait_for_finding(evicted, "not in the cluster's host list", "muster invite")
+    check_equal(evicted.wait_ended(60), 3, "the exit code of the evicted agent")
     check("already evicted" in admin.run(first, "evict", evicted.name).stdout, "a repeated eviction")
     before = identity_of(evicted).read_text()
     error = succeeds(evicted, "enrol", "--force", f"--identity={identity_of(evicted)}", input=before, code=1).stderr
     check("was evicted" in error, error)
-    admin.enrol(first, evicted, "--force")
-    restart(evicted)
+    admin.enrol(first, evicted, "--force").start()
     wait_for_members(agents)
     secrets = [admin.key.read_text().strip(), before.strip(), json.loads(old_key)[0]]
     for agent in agents:

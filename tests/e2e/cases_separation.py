@@ -45,13 +45,13 @@ def replaced_seeds_do_not_pull_a_member_into_another_cluster(run):
 def join_warns_only_if_the_host_stays_alone_after_a_clean_stop(run: Run) -> None:
     cluster = run.cluster()
     first = cluster.add("muster").start()
-    plain = cluster.add("muster", data=True).start()
+    plain = cluster.add("muster").start()
     done = succeeds(plain, "join", "--json", first.ip)
     check("the setting `join`" in done.stderr, done.stderr)
     check_equal(json.loads(done.stdout), {"joined": 1, "failed": []}, "the output")
     check("warning" not in succeeds(plain, "join", plain.ip, code=1).stderr, "a failed join has the warning")
     seeded = cluster.add("muster").start(first)
-    returning = cluster.add("muster", data=True, config="[cluster]\nrejoin_after_leave = true\n").start()
+    returning = cluster.add("muster", data=True).start()
     for agent in (seeded, returning):
         check_equal(succeeds(agent, "join", first.ip).stderr, "", f"the warnings of {agent}")
 

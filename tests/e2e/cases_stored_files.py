@@ -187,10 +187,13 @@ def a_readmitted_host_brings_no_settings_from_its_absence(run):
     first, second = [cluster.add("muster", data=True, rpc=False) for _ in range(2)]
     admin = form_enrolled([first, second])
     succeeds(first, "kv", "put", "release", "good", "--wait")
-    admin.run(first, "evict", second.name, "--yes")
-    succeeds(second, "kv", "put", "release", "bad")
     second.terminate(signal.SIGUSR1)
-    admin.enrol(first, second, "--force").start()
+    admin.run(first, "evict", second.name, "--yes")
+    first.terminate(signal.SIGUSR1)  # It would show the second host the proof of its eviction.
+    second.start()
+    wait_until(lambda: second.cli("kv", "put", "release", "bad").returncode == 0, 60, "the write")
+    second.terminate(signal.SIGUSR1)
+    admin.enrol(first.start(), second, "--force").start()
     wait_until(lambda: output(second, "kv", "get", "release") == "good", 30, "the cluster's value")
 
 

@@ -409,15 +409,15 @@ def a_slow_reply_for_another_ring_is_discarded(run):
 
 
 @case(budget=120, needs="muster")
-def the_history_names_a_leader_that_returns_from_a_clean_stop(run):
+def the_history_names_a_leader_that_returns_from_a_leave(run):
     cluster = run.cluster()
     agent = serving(cluster, "a", data=True).start()
     other = serving(cluster, "b", data=True).start(agent)
     check_equal(sample(agent, "at first", members=2).leader, "a", "the first leader")
     for each, peer in ((other, agent), (agent, other)):
-        each.terminate()
+        each.leave()
         each.start()
-        check_equal(answers(each)[0], each.name, "the leader of an agent that has left and has no seeds")
+        wait_until(lambda: answers(each)[0] == each.name, 30, "the leader of an agent that has left and has no seeds")
         check_equal(each.cli("join", peer.ip).returncode, 0, "the exit code of join")
         sample(agent, f"after the return of {each.name}", members=2)
         named = [c["new_leader"] for c in history(each) if "new_leader" in c]

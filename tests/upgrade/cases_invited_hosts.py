@@ -78,6 +78,21 @@ def either_version_rotates_the_key_and_evicts_in_an_invited_cluster(run: Run, pr
         check(evicted.cli("kv", "get", "evicted").stdout != evicted.name, f"{evicted} received a later write")
 
 
+@case_for_each_release(budget=120)
+def an_evicted_agent_of_the_previous_release_keeps_running_and_is_shut_out(run: Run, previous: Programs) -> None:
+    cluster = InvitedCluster(run, TODAY, TODAY, previous)
+    first, second, evicted = cluster.agents
+    cluster.admin.run(first, "evict", evicted.name)
+    cluster.agents.remove(evicted)
+    succeeds(evicted, "join", second.ip, code=1)
+    succeeds(evicted, "kv", "put", "forged", "yes")
+    wait_until(lambda: "not in the cluster's host list" in evicted.cli("doctor").stdout, TIMEOUT, "the finding")
+    cluster.write(second, "evicted", evicted.name)
+    cluster.wait_for_agreement(key_changes=1)
+    evicted.terminate(signal.SIGUSR1)
+    check_equal(use(evicted, TODAY).start(wait=False).wait_ended(TIMEOUT), 3, "the exit code after its upgrade")
+
+
 @case_for_each_release(budget=240)
 def an_invited_host_of_either_version_catches_up_after_a_shutdown(run: Run, previous: Programs) -> None:
     cluster = InvitedCluster(run, previous, TODAY)

@@ -42,6 +42,21 @@ TEST_CASE("client::LiveRing: follows the agent's ring across a restart") {
     CHECK(first.owner("user:42") == "n1");
 }
 
+TEST_CASE("client::LiveRing: drops this host without its agent, but not in a quick restart") {
+    Agent agent;
+    add_ring_members(agent, TimePoint(1s), {"n1", "n2"});
+    agent.start();
+    const LiveRing live("default", {.socket = agent.config.path});
+    const Ring both = live.now();
+    REQUIRE(both.self() == "n1");
+    agent.later([&] { agent.restart(); });
+    CHECK_FALSE(live.changed(both, 6s));
+    agent.later([&] { agent.stop(); });
+    const std::optional<Ring> others = live.changed(both, 60s);
+    REQUIRE(others);
+    CHECK(others->owners("user:42", 2) == std::vector<std::string>{"n2"});
+}
+
 TEST_CASE("client::LiveRing: an empty name selects the default ring") {
     Agent agent;
     ring::RingSettings jobs;
