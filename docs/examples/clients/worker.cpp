@@ -17,17 +17,13 @@
 
 namespace client = muster::client;
 
-// Returns the keys that this host owns, each after a space. It owns none while the agent is gone,
-// because the ring is then out of date, and other hosts take the keys over.
+// Returns the keys that this host owns, each after a space.
 static std::string my_keys(const client::LiveRing& live, const std::vector<std::string>& keys) {
-    if (!live.trouble().empty())
-        return {};
     const client::Ring ring = live.now();
     std::string mine;
-    for (const std::string& key : keys) {
+    for (const std::string& key : keys)
         if (ring.is_mine(key))
             mine += ' ' + key;
-    }
     return mine;
 }
 
@@ -43,9 +39,10 @@ static std::string read_cursor(const std::string& file) {
         return "0";  // start from the oldest retained change
     std::string cursor;
     std::ifstream in(file);
-    if (!std::getline(in, cursor) || cursor.empty())  // an empty cursor would skip to the present
+    if (!std::getline(in, cursor) || cursor.empty()) {  // an empty cursor would skip to the present
         throw std::runtime_error(file +
                                  " is empty (remove it to start from the oldest retained change)");
+    }
     return cursor;
 }
 

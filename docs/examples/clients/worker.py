@@ -29,8 +29,7 @@ def main():
     live, mine = muster.LiveRing(), None
     watch = muster.Watch("all", cursor)
     while True:
-        # While the agent is gone, the ring is out of date, and other hosts take the keys over.
-        owned = [] if live.trouble else list(filter(live.now().is_mine, keys))
+        owned = list(filter(live.now().is_mine, keys))
         if owned != mine:
             mine = owned
             print("mine:", *mine, flush=True)

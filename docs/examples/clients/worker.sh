@@ -8,8 +8,6 @@ shift
 keys=("$@")
 shown=
 
-# While the agent is gone, muster_mine fails and prints no key. That is the right answer,
-# because other hosts take the keys over.
 print_my_keys() {
     local mine
     mapfile -t mine < <(muster_mine -- "${keys[@]}" 2>/dev/null)
