@@ -44,7 +44,9 @@ struct Environment {
     // See store::check_files(). May be null.
     std::function<Result<void>(const std::string&)> check_files = {};
     // See exposed_file_warnings(). May be null.
-    std::function<std::vector<std::string>(const std::vector<std::string>&)> list_exposed = {};
+    std::function<std::vector<std::string>(const std::vector<std::string>&,
+                                           const std::vector<std::string>&)>
+        list_exposed = {};
 
     bool has_file(const std::string& path) const { return !path.empty() && exists && exists(path); }
 };

@@ -52,6 +52,8 @@ struct LoadedConfig {
     std::vector<std::string> reload_warnings = {};
     // The files with a key, a token or an identity. An exposed keyring is an error instead.
     std::vector<std::string> secret_files = {};
+    // The files that define a hook with `user`, and must therefore stay root's.
+    std::vector<std::string> root_files = {};
 };
 
 // Returns the keys of the options that changed and need a restart, and "[[ring]]" if a ring

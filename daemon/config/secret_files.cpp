@@ -8,6 +8,7 @@
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/links.h"
+#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -52,16 +53,19 @@ bool is_exposed(const std::string& name) {
 
 }  // namespace
 
-std::vector<std::string> exposed_file_warnings(const std::vector<std::string>& secret_files) {
+std::vector<std::string> exposed_file_warnings(const std::vector<std::string>& secret_files,
+                                               const std::vector<std::string>& root_files) {
     std::vector<std::string> warnings;
     for (const std::string& path : secret_files) {
         if (!is_exposed(path))
             continue;
-        warnings.push_back(format::printable(
-            path + " has a secret, and other users can read it (" +
-            os::advice_for_root(path,
-                                "make the agent's user its owner, and give it the mode 0400") +
-            ")"));
+        const char* const advice =
+            is_in(path, root_files)
+                ? "it has a hook with `user`, so it must stay root's: move the secret to another "
+                  "file, or set a variable that is no secret in the hook's command"
+                : "make the agent's user its owner, and give it the mode 0400";
+        warnings.push_back(format::printable(path + " has a secret, and other users can read it (" +
+                                             os::advice_for_root(path, advice) + ")"));
     }
     return warnings;
 }
