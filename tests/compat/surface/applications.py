@@ -29,7 +29,7 @@ def collect_lease(voter: SingleVoter) -> None:
 
 def collect_readmission(voter: SingleVoter) -> None:
     for line in ("invite b --admin-key={key}", "evict b --yes --admin-key={key}",
-                 "invite b --unless-evicted --admin-key={key}", "invite b --admin-key={key}"):
+                 "invite b --unless-evicted --admin-key={key}", "invite b --readmit --admin-key={key}"):
         add_command(voter.surface, voter.a, line)
     voter.add_events()
 
