@@ -671,10 +671,15 @@ TEST_CASE("View leader: a host that boots behind a late link keeps naming its le
     sim.run_for(20s);
     sim.network().block_host(booting, /*in=*/true, /*out=*/true);
     sim.boot(booting);
-    const auto is_wrong = [&] { return sim.leader(booting).leader != sim.name(leader); };
+    // A leader that has left has handed its role over, and takes it back only once it has rejoined.
+    const bool has_handed_over = is_clean && booting == leader;
     const auto is_ready = [&] { return has_view(sim.node(booting).start_phase()); };
+    const auto is_wrong = [&] {
+        const std::optional<Bytes> named = sim.leader(booting).leader;
+        return has_handed_over && !is_ready() ? named.has_value() : named != sim.name(leader);
+    };
     CHECK_FALSE(sim.run_until([&] { return is_wrong() || is_ready(); }, 4s));
-    CHECK(is_granted_lease(sim, booting) == (booting == leader));
+    CHECK(is_granted_lease(sim, booting) == (booting == leader && !has_handed_over));
     sim.heal();
     REQUIRE(sim.run_until([&] { return is_wrong() || is_ready(); }, 5s));
     CHECK(sim.node(booting).stats().alive == sim.size());
