@@ -27,9 +27,9 @@ def start_cache(run, agent):
 
 def wait_for_owners(agent, hosts):
     def addresses():
-        return sorted(agent.json("ring", "owners", "key", "-n9", "--addresses")["addresses"])
+        return sorted(agent.json("ring", "owners", "--ring=cache", "key", "-n9", "--addresses")["addresses"])
 
-    wait_until(lambda: agent.cli("ring", "owners", "key").returncode == 0, 40, "an owner")
+    wait_until(lambda: agent.cli("ring", "owners", "--ring=cache", "key").returncode == 0, 40, "an owner")
     wait_until(lambda: addresses() == sorted(f"{host.ip}:9000" for host in hosts), 40, addresses)
 
 
