@@ -87,7 +87,7 @@ POLICY = {
     "a_stop": (stop, set(), ""),
     "a_new_label": (set_label, set(), ""),
     "a_new_name": (rename, {"election.state"}, "lost their election state"),
-    "another_cluster": (move, {"kv", "hosts"}, "former settings"),
+    "another_cluster": (move, {"kv", "hosts", "election.state"}, "former settings"),
     "damage_to_state_db": (damage("state.db"), {"state.db"}, "state.db"),
     "damage_to_journal_db": (damage("journal.db"), {"journal.db"}, "journal.db"),
     "damage_to_member_data": (damage("member-data"), {"member-data"}, "member-data"),
