@@ -68,6 +68,8 @@ public:
         ApiClient& broadcast;  // queries to other agents, which may not reply
         ApiClient& changes;    // the watch; starting it waits for the disk
         ApiClient& locks;      // the list of locks, which comes from the leader
+        ApiClient& leader;     // the leader, for which a non-voter may have to ask the voters
+        ApiClient& doctor;     // the findings, which wait for the disk
 
         std::function<std::uint64_t()> revision;  // see Config::revision
     };

@@ -107,11 +107,12 @@ Result<void> Server::Impl::open_dns(const dns::Config& dns_config) {
 }
 
 void Server::Impl::open_reads() {
-    const auto& [current, past, long_poll, rings, broadcast, changes, locks] = api_clients;
+    const auto& [current, past, long_poll, rings, broadcast, changes, locks, leader, doctor] =
+        api_clients;
     reads = std::make_unique<ReadHandler>(
         clock,
         Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks,
-                            config.revision},
+                            *leader, *doctor, config.revision},
         dns_server ? &dns_server->counters() : nullptr, config.files);
 }
 

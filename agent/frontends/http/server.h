@@ -56,7 +56,7 @@ public:
 
     // Connections to the local API. The server closes them, even if start() fails. Without HTTP
     // they are all -1.
-    using Descriptors = std::array<int, 7>;
+    using Descriptors = std::array<int, 9>;
     // Starts listening and starts the HTTP thread. Call at most once.
     Result<void> start(const Config& config, const Descriptors& descriptors,
                        const dns::Config& dns_config = {});

@@ -12,6 +12,7 @@
 
 #include "agent/frontends/api/protocol/locks.h"
 #include "agent/frontends/api/protocol/session.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "agent/platform/os/descriptor.h"
 
 using namespace muster;
@@ -22,7 +23,17 @@ using namespace std::chrono_literals;
 namespace {
 
 // In the order of Routes::Connections.
-enum Link : std::size_t { Current, Past, LongPolls, Rings, Broadcast, Changes, Locks };
+enum Link : std::size_t {
+    Current,
+    Past,
+    LongPolls,
+    Rings,
+    Broadcast,
+    Changes,
+    Locks,
+    Leader,
+    Doctor
+};
 
 class RoutesFixture {
 public:
@@ -36,11 +47,13 @@ public:
             CHECK(receive<api::HandshakeRequest>(Link{i}, "handshake").error_codes);
             reply(Link{i}, {}, "");
         }
-        const auto& [current, past, long_poll, rings, broadcast, changes, locks] = clients_;
-        routes_.emplace(clock_,
-                        Routes::Connections{*current, *past, *long_poll, *rings, *broadcast,
-                                            *changes, *locks, [this] { return revision_; }},
-                        [] {});
+        const auto& [current, past, long_poll, rings, broadcast, changes, locks, leader, doctor] =
+            clients_;
+        routes_.emplace(
+            clock_,
+            Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks,
+                                *leader, *doctor, [this] { return revision_; }},
+            [] {});
     }
 
     void announce() { ++revision_; }
@@ -97,8 +110,8 @@ private:
 
     std::unique_ptr<event_base, void (*)(event_base*)> base_{event_base_new(), &event_base_free};
     os::Clock clock_;
-    std::array<os::Descriptor, 7> agent_;
-    std::array<std::unique_ptr<ApiClient>, 7> clients_;
+    std::array<os::Descriptor, 9> agent_;
+    std::array<std::unique_ptr<ApiClient>, 9> clients_;
     std::optional<Routes> routes_;
     std::optional<Response> response_;
     std::uint64_t seq_ = 0;
@@ -278,5 +291,16 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: a pending list of locks delays no other
     get("/v1/coordinates");
     receive<api::NoBody>(Current, "coordinates");
     reply(Current, {}, api::encode(api::CoordinatesReply{}));
+    CHECK(response().status == 200);
+}
+
+TEST_CASE_METHOD(RoutesFixture, "Routes: a pending doctor or leader delays no health probe") {
+    get("/v1/doctor");
+    receive<api::NoBody>(Doctor, "doctor");
+    get("/v1/leader");
+    receive<api::NoBody>(Leader, "leader");
+    get("/healthz/live");
+    receive<api::NoBody>(Current, "stats");
+    reply(Current, {}, api::encode(api::NoBody{}));
     CHECK(response().status == 200);
 }

@@ -62,7 +62,7 @@ void serve_doctor(Routes& routes, DoctorRequest request, const Done& done) {
                  ? make_response(public_findings_json((*cached)->as<api::DoctorReply>(), request))
                  : failure_response(commands::doctor, cached.error()));
     };
-    routes.get(respond, routes.connections().current, commands::doctor, {}, doctor_ttl);
+    routes.get(respond, routes.connections().doctor, commands::doctor, {}, doctor_ttl);
 }
 
 // Completes the input and responds. The other metrics are served even if the services are not
@@ -87,17 +87,23 @@ void complete_metrics(Routes& routes, const std::shared_ptr<MetricsInput>& input
 void serve_metrics(const std::shared_ptr<ServiceCounter>& counter, Routes& routes, api::NoBody,
                    const Done& done) {
     const auto input = std::make_shared<MetricsInput>();
-    // Fetch sequentially. The requests share a connection, which replies in order anyway.
+    const auto on_leader = [=, &routes](const Routes::Cached& leader) {
+        if (!leader)
+            return done(error_response(unavailable, leader.error().text));
+        input->leader = (*leader)->as<api::LeaderReply>();
+        routes.with_current(commands::hooks, done, [=, &routes](const CachedReply& list) {
+            input->hooks = list.as<api::HooksReply>().hooks;
+            complete_metrics(routes, input, counter, done);
+        });
+    };
     routes.with_current(commands::stats, done, [=, &routes](const CachedReply& stats) {
         input->stats = stats.as<api::StatsReply>();
-        routes.with_current(commands::leader, done, [=, &routes](const CachedReply& leader) {
-            input->leader = leader.as<api::LeaderReply>();
-            routes.with_current(commands::hooks, done, [=, &routes](const CachedReply& list) {
-                input->hooks = list.as<api::HooksReply>().hooks;
-                complete_metrics(routes, input, counter, done);
-            });
-        });
+        routes.get(on_leader, routes.connections().leader, commands::leader);
     });
+}
+
+void serve_leader(Routes& routes, api::NoBody, const Done& done) {
+    routes.serve_cached(routes.connections().leader, commands::leader, {}, done);
 }
 
 // Returns a handler that responds with the problem that `judge` finds in the agent's stats, if any.
@@ -116,7 +122,7 @@ Routes::Handler health_check(Routes& routes, const Judge& judge) {
 
 void add_status_routes(Routes& routes) {
     routes.add_current("/v1/info", commands::stats);
-    routes.add_current("/v1/leader", commands::leader);
+    routes.add<api::NoBody>("/v1/leader", {}, serve_leader);
     routes.add<DoctorRequest>("/v1/doctor", {param("notes", &DoctorRequest::notes)}, serve_doctor);
     const auto counter = std::make_shared<ServiceCounter>();
     routes.add<api::NoBody>("/metrics", {}, std::bind_front(serve_metrics, counter));
