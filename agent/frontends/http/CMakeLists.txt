@@ -23,6 +23,7 @@ add_library(muster_http STATIC
     inlet.cpp
     libevent.cpp
     listener.cpp
+    long_polls.cpp
     read_handler.cpp
     request.cpp
     server.cpp
@@ -30,6 +31,7 @@ add_library(muster_http STATIC
     routes/data.cpp
     routes/history.cpp
     routes/hosts.cpp
+    routes/kv.cpp
     routes/locks.cpp
     routes/members.cpp
     routes/rings.cpp

@@ -24,8 +24,9 @@ constexpr const char* handshake_line = R"({"Command":"handshake","Version":1,"Er
 
 ListenerOptions CommandHandler::listener_options() {
     // A body can hold a member's 64 KiB of data even if JSON escapes every byte. There are more
-    // connections than the API has for waiters, so waiters cannot block a renewal.
-    constexpr std::size_t max_served = 1000;
+    // connections than the API has for waiters, and than there are long polls, so neither can block
+    // a renewal.
+    constexpr std::size_t max_served = 1200;
     constexpr std::size_t max_being_refused = 64;
     return {.methods = {"GET", "HEAD", "POST"},
             .max_body_bytes = std::size_t{512} * 1024,

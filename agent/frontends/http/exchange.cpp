@@ -12,18 +12,6 @@
 
 namespace muster::http {
 
-namespace {
-
-// Only a Unix socket can distinguish a client that has gone from one that has finished sending.
-bool is_unix_socket(int socket) {
-    int family = AF_UNSPEC;
-    socklen_t size = sizeof family;
-    ::getsockopt(socket, SOL_SOCKET, SO_DOMAIN, &family, &size);
-    return family == AF_UNIX;
-}
-
-}  // namespace
-
 Exchange::Exchange(evhttp_request* request, Target target)
     : request_(request), method_(method_of(request)), target_(std::move(target)) {
     evbuffer* const input = evhttp_request_get_input_buffer(request);
@@ -38,6 +26,13 @@ std::string_view Exchange::header(const char* name) const {
 int Exchange::socket() const {
     return bufferevent_getfd(
         evhttp_connection_get_bufferevent(evhttp_request_get_connection(request_)));
+}
+
+bool Exchange::is_local() const {
+    int family = AF_UNSPEC;
+    socklen_t size = sizeof family;
+    ::getsockopt(socket(), SOL_SOCKET, SO_DOMAIN, &family, &size);
+    return family == AF_UNIX;
 }
 
 void Exchange::respond(const Response& response) {
@@ -70,7 +65,8 @@ void Exchange::check_client() {
     ::poll(&state, 1, 0);
     if ((state.revents & (POLLHUP | POLLERR)) != 0)
         return evhttp_connection_free(evhttp_request_get_connection(request_));
-    is_half_closed_ = state.revents != 0 && !is_unix_socket(socket());
+    // Only a Unix socket can distinguish a client that has gone from one that has finished sending.
+    is_half_closed_ = state.revents != 0 && !is_local();
     if (is_half_closed_)
         return;
     // The socket stays readable, as with a pipelined request, so the watcher becomes a timer.

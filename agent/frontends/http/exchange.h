@@ -31,6 +31,8 @@ public:
     std::string_view header(const char* name) const;
     // Returns the client's socket. REQUIRES: is_open()
     int socket() const;
+    // Returns true if that is a Unix socket. REQUIRES: is_open()
+    bool is_local() const;
 
     // Returns true until the request is answered or its client is known to have gone.
     bool is_open() const { return request_ != nullptr; }

@@ -188,6 +188,18 @@ Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int
     return query;
 }
 
+Result<WaitQuery> take_wait_query(QueryParams& parameters) {
+    if (parameters.contains("at") && parameters.contains("index"))
+        return Error{"parameters 'at' and 'index' cannot be used together"};
+    QueryParams taken;
+    for (const char* name : {"index", "wait"})
+        taken.insert(parameters.extract(name));
+    if (taken.empty())
+        return WaitQuery{};
+    return parse_params<WaitQuery>(
+        {param("index", &WaitQuery::index), {"wait", set_wait<WaitQuery>}}, taken, /*now_ns=*/0);
+}
+
 Result<DataQuery> parse_data_query(const QueryParams& parameters) {
     return parse_params<DataQuery>({param("from", &DataQuery::from),
                                     param("index", &DataQuery::after_index),
@@ -258,7 +270,7 @@ Result<api::RingOwnersRequest> parse_owners_query(const QueryParams& parameters)
                                  {"key", set_owned_key, /*required=*/true},
                                  count_param(&Request::owners),
                                  param("ring", &Request::ring)};
-    return parse_params(params, parameters, /*now_ns=*/0);
+    return parse_params(with_wait_params(params), parameters, /*now_ns=*/0);
 }
 
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters,

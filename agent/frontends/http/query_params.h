@@ -106,6 +106,21 @@ struct MembersQuery {
 };
 inline constexpr Duration max_long_poll_wait = std::chrono::minutes(5);
 
+// The parameters that LongPolls handles for a route.
+struct WaitQuery {
+    std::optional<std::uint64_t> index;  // wait until the response has another index
+    Duration wait = std::chrono::seconds(30);
+};
+// Parses `index` and `wait`, and removes them from `parameters`.
+Result<WaitQuery> take_wait_query(QueryParams& parameters);
+// Adds those two to a route's parameters, so that the error for an unknown one names them.
+template <class Request>
+Params<Request> with_wait_params(Params<Request> params) {
+    for (const std::string_view name : {"index", "wait"})
+        params.push_back({name, [](const Argument&, Request&) { return Result<void>(); }});
+    return params;
+}
+
 struct DataQuery {
     std::optional<std::uint64_t> after_index;  // as in MembersQuery
     Duration wait = std::chrono::seconds(30);

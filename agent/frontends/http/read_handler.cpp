@@ -51,13 +51,15 @@ bool add_disk_file(evbuffer* body, const std::string& path) {
 
 }  // namespace
 
-ReadHandler::ReadHandler(os::Clock& clock, const Routes::Connections& connections,
-                         const dns::Counters* dns_counters, std::string files)
+ReadHandler::ReadHandler(event_base* base, os::Clock& clock, const Routes::Connections& connections,
+                         std::shared_ptr<Wakeup> wakeup, const dns::Counters* dns_counters,
+                         std::string files)
     : clock_(clock),
       files_(std::move(files)),
       routes_(
           clock, connections, [this] { streams_.on_changes(); }, dns_counters),
-      streams_(clock, routes_) {}
+      streams_(clock, routes_),
+      polls_(base, routes_, std::move(wakeup)) {}
 
 void ReadHandler::tick() {
     routes_.tick(clock_.now());
@@ -71,6 +73,12 @@ void ReadHandler::serve(const SharedExchange& exchange) {
         return exchange->respond(error_response(bad_request, parameters.error().text));
     if (target.path == "/v1/watch")
         return serve_watch(*exchange, *parameters);
+    if (target.path == settings_path && !exchange->is_local()) {
+        return exchange->respond(
+            error_response(not_found, "the settings are served only on the agent's Unix socket"));
+    }
+    if (polls_.serve(exchange, *parameters))
+        return;
     if (!routes_.handle(target.path, *parameters, std::bind_front(&Exchange::respond, exchange)))
         serve_file(*exchange);
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "agent/frontends/http/listener.h"
+#include "agent/frontends/http/long_polls.h"
 #include "agent/frontends/http/routes.h"
 #include "agent/frontends/http/sse.h"
 
@@ -14,8 +15,9 @@ namespace muster::http {
 class ReadHandler final : public Handler {
 public:
     // `files` is the page's directory, or empty for the embedded page. See Routes for the rest.
-    ReadHandler(os::Clock& clock, const Routes::Connections& connections,
-                const dns::Counters* dns_counters, std::string files);
+    ReadHandler(event_base* base, os::Clock& clock, const Routes::Connections& connections,
+                std::shared_ptr<Wakeup> wakeup, const dns::Counters* dns_counters,
+                std::string files);
 
     void serve(const SharedExchange& exchange) override;
     void tick() override;
@@ -28,6 +30,7 @@ private:
     std::string files_;
     Routes routes_;
     SseStreams streams_;
+    LongPolls polls_;
 };
 
 }  // namespace muster::http

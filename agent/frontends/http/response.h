@@ -1,8 +1,10 @@
 // An HTTP response as a plain value, so that handlers need no socket.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,6 +30,7 @@ struct Response {
     std::shared_ptr<const std::string> body = std::make_shared<const std::string>();
     // Besides Content-Type and those that every response has. The names must be literals.
     std::vector<std::pair<const char*, std::string>> headers = {};
+    std::optional<std::uint64_t> index = {};  // see indexed_response()
 };
 
 inline constexpr std::string_view plain_text = "text/plain; charset=utf-8";
@@ -36,6 +39,11 @@ inline Response make_response(std::string body, int status = 200,
                               std::string_view content_type = "application/json") {
     return {status, content_type, std::make_shared<const std::string>(std::move(body))};
 }
+
+// Returns the object `json` with the further key "index", for long polling. That is a hash of
+// `steady`, which must not change with time alone, or else of `json`. It has 53 bits, so that any
+// JSON parser keeps it exact, and is never 0. REQUIRES: `json` has a key, and ends with "}\n".
+Response indexed_response(std::string json, std::optional<std::string_view> steady = {});
 
 // Returns a response with the body {"error":"..."}. The text should say what failed and how to fix
 // it.

@@ -19,8 +19,8 @@ Routes::Routes(os::Clock& clock, Connections connections, std::function<void()> 
       on_changes_(std::move(on_changes)),
       dns_counters_(dns_counters) {
     for (const auto add_routes :
-         {add_data_routes, add_history_routes, add_host_routes, add_lock_routes, add_member_routes,
-          add_ring_routes, add_service_routes, add_status_routes}) {
+         {add_data_routes, add_history_routes, add_host_routes, add_kv_routes, add_lock_routes,
+          add_member_routes, add_ring_routes, add_service_routes, add_status_routes}) {
         add_routes(*this);
     }
 }
@@ -33,7 +33,12 @@ bool Routes::handle(const std::string& path, const QueryParams& parameters, cons
     return true;
 }
 
-// ---- long polls ----
+const Routes::Interval* Routes::followed(std::string_view path) const {
+    const auto found = followed_.find(path);
+    return found == followed_.end() ? nullptr : &found->second;
+}
+
+// ---- long polls of the view ----
 
 void Routes::add_long_poll(std::uint64_t index, Duration wait, std::function<void()> respond) {
     seen_index_ = std::max(seen_index_, index);

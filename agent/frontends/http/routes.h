@@ -1,8 +1,9 @@
 // Routes maps HTTP paths to requests of the agent's local API and turns the replies into responses.
 // Each feature adds its routes from its file in routes/, and describes them in page/openapi.yaml.
 //
-// Clients share a reply about the current state until the agent announces a change. All long polls
-// share one request to the agent. Routes does not use evhttp and never blocks.
+// Clients share a reply about the current state until the agent announces a change. The long polls
+// of the view share one request to the agent, and LongPolls has all others. Routes does not use
+// evhttp and never blocks.
 //
 // Thread safety: call all methods on the HTTP thread.
 #pragma once
@@ -32,6 +33,8 @@ namespace muster::http {
 namespace commands = api::commands;
 using Done = std::function<void(const Response&)>;
 
+inline constexpr std::string_view settings_path = "/v1/kv";
+
 // A reply of any command.
 struct CachedReply {
     // Without the tag, anything would convert to this type, and std::expected could not hold it.
@@ -39,6 +42,7 @@ struct CachedReply {
 
     std::any reply;
     mutable std::shared_ptr<const std::string> json;  // rendered on first use
+    mutable std::optional<Response> indexed;          // likewise
 
     template <class Reply>
     const Reply& as() const {
@@ -49,6 +53,12 @@ struct CachedReply {
         if (!json)
             json = std::make_shared<const std::string>(to_json(as<Reply>()));
         return {.body = json};
+    }
+    template <class Reply>
+    Response response(Response (*render)(Reply)) const {
+        if (!indexed)
+            indexed = render(as<Reply>());
+        return *indexed;
     }
 };
 
@@ -137,6 +147,24 @@ public:
                 return parse_params(all, given, wall_now());
             },
             serve);
+    }
+    // How often a long poll must repeat the request, to notice what the agent does not announce.
+    // Without an interval, the response changes only with the events, the view and the rings.
+    using Interval = std::optional<Duration>;
+    // Lets clients wait for a change. The route must respond with indexed_response() or an error.
+    void follow(std::string_view path, Interval interval = {}) { followed_[path] = interval; }
+    // Returns null if clients cannot wait in that way.
+    const Interval* followed(std::string_view path) const;
+    template <class Request, class Serve>
+    void add_followed(std::string_view path, Params<Request> params, const Serve& serve,
+                      Interval interval = {}) {
+        add(
+            path,
+            [this, all = with_wait_params(std::move(params))](const QueryParams& given) {
+                return parse_params(all, given, wall_now());
+            },
+            serve);
+        follow(path, interval);
     }
     // The route has no parameters, and responds with the JSON of the command's cached reply.
     template <class Request, class Reply>
@@ -238,7 +266,8 @@ private:
     Connections connections_;
     std::function<void()> on_changes_;
     const dns::Counters* dns_counters_;
-    std::map<std::string_view, Handler> handlers_;  // by path
+    std::map<std::string_view, Handler> handlers_;   // by path
+    std::map<std::string_view, Interval> followed_;  // by path
     // By command name and encoded request.
     std::map<std::string_view, std::map<std::string, Cache>> caches_;
     std::list<LongPoll> long_polls_;
@@ -261,6 +290,7 @@ private:
 void add_data_routes(Routes& routes);
 void add_history_routes(Routes& routes);
 void add_host_routes(Routes& routes);
+void add_kv_routes(Routes& routes);
 void add_lock_routes(Routes& routes);
 void add_member_routes(Routes& routes);
 void add_ring_routes(Routes& routes);

@@ -16,6 +16,7 @@
 #include "agent/frontends/http/api_client.h"
 #include "agent/frontends/http/read_handler.h"
 #include "agent/frontends/http/site.h"
+#include "agent/frontends/http/wakeup.h"
 #include "agent/frontends/http/zone_cache.h"
 #include "agent/platform/os/socket.h"
 #include "swim/base/errno_text.h"
@@ -61,7 +62,7 @@ struct Server::Impl {
 
     bool open(OwnedDescriptors descriptors);
     Result<void> open_dns(const dns::Config& dns_config);
-    void open_reads();
+    Result<void> open_reads();
     Result<void> open_site(Site site);
     Result<void> listen(os::Descriptor socket, ListenerOptions options, Handler& handler);
     void post(std::function<void()> task);
@@ -106,14 +107,19 @@ Result<void> Server::Impl::open_dns(const dns::Config& dns_config) {
     return dns_server->start(base.get());
 }
 
-void Server::Impl::open_reads() {
+Result<void> Server::Impl::open_reads() {
+    const auto wakeup = std::make_shared<Wakeup>();
+    if (wakeup->descriptor() < 0)
+        return Error{"cannot start the HTTP server: out of memory or file descriptors"};
+    config.subscribe(wakeup);
     const auto& [current, past, long_poll, rings, broadcast, changes, locks, leader, doctor] =
         api_clients;
     reads = std::make_unique<ReadHandler>(
-        clock,
+        base.get(), clock,
         Routes::Connections{*current, *past, *long_poll, *rings, *broadcast, *changes, *locks,
                             *leader, *doctor, config.revision},
-        dns_server ? &dns_server->counters() : nullptr, config.files);
+        wakeup, dns_server ? &dns_server->counters() : nullptr, config.files);
+    return {};
 }
 
 Result<void> Server::Impl::open_site(Site site) {
@@ -192,8 +198,8 @@ Result<void> Server::start(const Config& config, const Descriptors& descriptors,
             return result;
         dns_bound_ = impl->dns_server->bound();
     }
-    if (impl->api_clients.back())
-        impl->open_reads();
+    if (auto result = impl->api_clients.back() ? impl->open_reads() : Result<void>(); !result)
+        return result;
     if (!config.listen.is_unspecified()) {
         Result<os::Descriptor> socket = open_listener(config.listen);
         if (!socket)

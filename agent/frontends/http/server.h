@@ -27,6 +27,8 @@ struct RoutingTable;
 
 namespace muster::http {
 
+class Wakeup;
+
 struct Config {
     Endpoint listen;                 // unspecified: HTTP is off; port 0 picks a free port
     std::vector<std::string> names;  // allowed Host names, besides addresses and localhost
@@ -40,6 +42,8 @@ struct Config {
     std::function<std::shared_ptr<const services::RoutingTable>()> routing_table = {};
     // Returns a number that rises whenever the agent announces a change. Called on the HTTP thread.
     std::function<std::uint64_t()> revision = [] { return std::uint64_t{0}; };
+    // Registers a Wakeup, to be notified whenever that number has risen. Called by start().
+    std::function<void(const std::shared_ptr<Wakeup>&)> subscribe = [](const auto& /*wakeup*/) {};
 };
 
 struct Site;

@@ -178,6 +178,7 @@ http::Config HttpFrontend::settings() {
     result.post = loop_.poster();
     result.routing_table = [this] { return routes_.table(); };
     result.revision = revision_.reader();
+    result.subscribe = std::bind_front(&Revision::subscribe, &revision_);
     result.warn = [this](const std::string& text) {
         loop_.post([this, text] { notices_.write({Notice::Level::Warning, text}); });
     };

@@ -22,7 +22,7 @@ class HttpFrontend {
 public:
     // REQUIRES: the arguments outlive this object.
     HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices,
-                 RouteMonitor& routes, const Revision& revision)
+                 RouteMonitor& routes, Revision& revision)
         : config_(config),
           loop_(loop),
           log_(log),
@@ -51,7 +51,7 @@ private:
     Log& log_;
     NoticeLog& notices_;
     RouteMonitor& routes_;
-    const Revision& revision_;
+    Revision& revision_;
     std::size_t client_descriptors_ = 0;
     std::size_t inlet_capacity_ = 0;
     bool has_sites_ = false;

@@ -24,15 +24,27 @@ std::string owners_json(const Bytes& key, const api::RingOwnersReply& reply) {
     });
 }
 
+// `since` is converted from the monotonic clock, so it moves when the wall clock is set.
+Response ring_response(api::RingReply reply) {
+    std::string json = to_json(reply);
+    reply.pending_in.reset();
+    reply.since_ns.reset();
+    return indexed_response(std::move(json), to_json(reply));
+}
+
 void serve_ring(Routes& routes, const api::RingRequest& request, const Done& done) {
     if (request.is_historical())
         return routes.serve_past(commands::ring, request, done);
-    routes.serve_cached(routes.connections().rings, commands::ring, request, done);
+    const auto respond = [done](const Routes::Cached& cached) {
+        done(cached ? (*cached)->response(ring_response)
+                    : failure_response(commands::ring, cached.error()));
+    };
+    routes.get(respond, routes.connections().rings, commands::ring, request);
 }
 
 void serve_owners(Routes& routes, const api::RingOwnersRequest& request, const Done& done) {
     const auto respond = [key = request.keys[0], done](const Result<api::RingOwnersReply>& reply) {
-        done(reply ? make_response(owners_json(key, *reply))
+        done(reply ? indexed_response(owners_json(key, *reply))
                    : failure_response(commands::ring_owners, reply.error()));
     };
     routes.connections().rings.call(commands::ring_owners, request, respond);
@@ -54,11 +66,12 @@ void serve_ring_status(Routes& routes, api::RingStatusRequest request, const Don
 
 void add_ring_routes(Routes& routes) {
     using api::RingRequest, api::RingStatusRequest;
-    routes.add<RingRequest>(
+    routes.add_followed<RingRequest>(
         "/v1/ring", {{"at", set_at<RingRequest>}, param("ring", &RingRequest::ring)}, serve_ring);
     routes.add<RingStatusRequest>("/v1/ring/status", {param("ring", &RingStatusRequest::ring)},
                                   serve_ring_status);
     routes.add("/v1/ring/owners", parse_owners_query, serve_owners);
+    routes.follow("/v1/ring/owners");
 }
 
 }  // namespace muster::http

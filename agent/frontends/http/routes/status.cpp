@@ -102,8 +102,20 @@ void serve_metrics(const std::shared_ptr<ServiceCounter>& counter, Routes& route
     });
 }
 
+// The reason can say how long ago there was a leader.
+Response leader_response(api::LeaderReply reply) {
+    std::string json = to_json(reply);
+    reply.lease_ms = reply.age_ms = 0;
+    reply.reason.clear();
+    return indexed_response(std::move(json), to_json(reply));
+}
+
 void serve_leader(Routes& routes, api::NoBody, const Done& done) {
-    routes.serve_cached(routes.connections().leader, commands::leader, {}, done);
+    const auto respond = [done](const Routes::Cached& cached) {
+        done(cached ? (*cached)->response(leader_response)
+                    : failure_response(commands::leader, cached.error()));
+    };
+    routes.get(respond, routes.connections().leader, commands::leader);
 }
 
 // Returns a handler that responds with the problem that `judge` finds in the agent's stats, if any.
@@ -122,7 +134,7 @@ Routes::Handler health_check(Routes& routes, const Judge& judge) {
 
 void add_status_routes(Routes& routes) {
     routes.add_current("/v1/info", commands::stats);
-    routes.add<api::NoBody>("/v1/leader", {}, serve_leader);
+    routes.add_followed<api::NoBody>("/v1/leader", {}, serve_leader, Routes::Cache::default_ttl);
     routes.add<DoctorRequest>("/v1/doctor", {param("notes", &DoctorRequest::notes)}, serve_doctor);
     const auto counter = std::make_shared<ServiceCounter>();
     routes.add<api::NoBody>("/metrics", {}, std::bind_front(serve_metrics, counter));
