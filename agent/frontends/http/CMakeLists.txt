@@ -13,6 +13,7 @@ add_library(muster_http_responses STATIC
     metrics/services.cpp
     metrics_text.cpp
     query_params.cpp
+    query_records.cpp
     service_counter.cpp
     services.cpp)
 target_link_libraries(muster_http_responses PUBLIC muster_api_protocol muster_dns muster_hooks)

@@ -116,16 +116,26 @@ Result<void> CommandHandler::start(const SharedExchange& exchange, const api::Co
     return {};
 }
 
-// The agent sends two lines: the reply to the handshake, and that to the command.
+// The agent sends two lines: the reply to the handshake, and that to the command. The records of a query follow.
 void CommandHandler::read(Call& call) {
     evbuffer* const input = bufferevent_get_input(call.connection.get());
     std::string& text = call.received;
     const std::size_t before = text.size();
     text.resize(before + evbuffer_get_length(input));
     evbuffer_remove(input, text.data() + before, text.size() - before);
-    const std::size_t second_line = text.find('\n') + 1;
-    if (text.ends_with('\n') && second_line < text.size())
-        finish(call, command_response(call.command, text.substr(second_line), call.request));
+    std::size_t start = 0;
+    for (std::size_t end = text.find('\n', before); end != std::string::npos;
+         end = text.find('\n', start)) {
+        std::optional<std::string> line = text.substr(start, end + 1 - start);
+        start = end + 1;
+        if (!std::exchange(call.shook_hands, true))
+            continue;
+        if (call.command.info == &api::commands::query)
+            line = call.query.add(*line);
+        if (line)
+            return finish(call, command_response(call.command, *std::move(line), call.request));
+    }
+    text.erase(0, start);
 }
 
 void CommandHandler::finish(Call& call, const Response& response) {

@@ -14,6 +14,7 @@
 
 #include "agent/frontends/http/commands.h"
 #include "agent/frontends/http/listener.h"
+#include "agent/frontends/http/query_records.h"
 
 namespace muster::http {
 
@@ -41,8 +42,10 @@ private:
         api::CommandSpec command;
         SharedExchange exchange;
         Owned<bufferevent> connection;
-        std::string received = {};
+        std::string received = {};  // the start of the next line
         std::string request = {};
+        bool shook_hands = false;
+        QueryRecords query = {};
         std::list<Call>::iterator position = {};
     };
 

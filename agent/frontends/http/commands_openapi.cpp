@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/http/query_records.h"
 
 namespace muster::http {
 
@@ -135,7 +136,8 @@ std::string commands_openapi(const CommandSpecs& specs) {
             continue;
         const std::string name(command.info->name);
         add_json_object(paths, prefix + name, post_operation(command));
-        add_json_object(schemas, name + "-reply", reply_schema(command.reply()));
+        const bool is_query = command.info == &api::commands::query;
+        add_json_object(schemas, name + "-reply", reply_schema(is_query ? api::type_of<QueryRecordsReply>() : command.reply()));
     }
     return R"({"openapi":"3.0.3","info":{"title":"muster commands","version":"1","description":)"
            R"("Served on http_socket. api.md in the manual explains the fields and permissions."},)"
