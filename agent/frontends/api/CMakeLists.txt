@@ -50,6 +50,7 @@ add_library(muster_api STATIC
     handlers/key_text.cpp
     handlers/kv.cpp
     handlers/leader.cpp
+    handlers/leader_holds.cpp
     handlers/local_services.cpp
     handlers/locks.cpp
     handlers/member_list_cache.cpp

@@ -116,7 +116,8 @@ Result<void> CommandHandler::start(const SharedExchange& exchange, const api::Co
     return {};
 }
 
-// The agent sends two lines: the reply to the handshake, and that to the command. The records of a query follow.
+// The agent sends two lines: the reply to the handshake, and that to the command. The records of a
+// query follow.
 void CommandHandler::read(Call& call) {
     evbuffer* const input = bufferevent_get_input(call.connection.get());
     std::string& text = call.received;

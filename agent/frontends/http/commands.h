@@ -19,6 +19,8 @@ inline constexpr std::string_view commands_path = "/v1/commands";
 
 // Fails if there is no such command, or if it needs a lasting connection.
 Result<api::CommandSpec> find_command(const CommandSpecs& specs, const std::string& name);
+// Returns true if the field ID is optional in the API, but required over HTTP.
+bool needs_holder_id(const api::CommandInfo& command);
 // Returns the fields that a body may have: the request's, and those of the header that apply.
 std::vector<api::FieldType::Member> body_fields(const api::CommandSpec& command);
 // Returns true if the field can also be given in base64, under its key with the suffix "Base64".

@@ -104,6 +104,10 @@ const char* permission_text(api::Permission permission) {
 
 // The field tables have no place for these rules. An integer Expiry is easily taken for a duration.
 const char* request_rules(const api::CommandInfo& command) {
+    if (needs_holder_id(command)) {
+        return R"(,"required":["Name","ID"],"description":)"
+               R"("ID is a random number other than 0, and identifies the holder.")";
+    }
     if (&command != &api::commands::leader_once)
         return "";
     return R"(,"required":["Key","Expiry"],"description":)"
@@ -137,7 +141,9 @@ std::string commands_openapi(const CommandSpecs& specs) {
         const std::string name(command.info->name);
         add_json_object(paths, prefix + name, post_operation(command));
         const bool is_query = command.info == &api::commands::query;
-        add_json_object(schemas, name + "-reply", reply_schema(is_query ? api::type_of<QueryRecordsReply>() : command.reply()));
+        add_json_object(
+            schemas, name + "-reply",
+            reply_schema(is_query ? api::type_of<QueryRecordsReply>() : command.reply()));
     }
     return R"({"openapi":"3.0.3","info":{"title":"muster commands","version":"1","description":)"
            R"("Served on http_socket. api.md in the manual explains the fields and permissions."},)"

@@ -17,7 +17,8 @@ std::optional<std::string> QueryRecords::add(std::string_view line) {
     Result<api::QueryResponse> record = api::decode<api::QueryResponse>(*value, "record");
     std::string complete;
     if (!record) {
-        format::JsonEncoder(complete).header({.error = record.error().text}, /*body_follows=*/false);
+        format::JsonEncoder(complete).header({.error = record.error().text},
+                                             /*body_follows=*/false);
         return complete;
     }
     if (record->type != "done") {

@@ -6,6 +6,7 @@
 
 #include "agent/core/election/leader_status.h"
 #include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/handlers/leader_holds.h"
 
 namespace muster::api {
 
@@ -62,6 +63,12 @@ ElectionReply election_reply(const election::Reply& reply) {
             .key_used = reply.key_used};
 }
 
+LeaderHolds::Answer election_answer(const ElectionCall& call) {
+    return [call](const election::Reply& reply) {
+        call.reply(election_reply(reply), {reply.error, reply.code});
+    };
+}
+
 // The names that one connection holds. A client that reconnects becomes a new holder, because the
 // agent cannot know what the old one is still doing.
 struct HeldNames final : SessionState {
@@ -71,7 +78,7 @@ struct HeldNames final : SessionState {
 
 class LeaderHandlers {
 public:
-    explicit LeaderHandlers(LeaderBackend& backend) : backend_(&backend) {}
+    explicit LeaderHandlers(Backend& backend) : backend_(&backend.leader), by_id_(backend) {}
 
     void leader(NoBody, const Call<LeaderReply>& call) {
         backend_->leader_request(election::QueryLeader{},
@@ -81,6 +88,8 @@ public:
     }
 
     void hold(const HoldRequest& request, const ElectionCall& call) {
+        if (request.id != 0)
+            return by_id_.hold(request, call, election_answer(call));
         auto& holders = call.caller().state<HeldNames>()->holders;
         if (!holders.contains(request.name)) {
             if (holders.size() >= HeldNames::max_names)
@@ -93,6 +102,8 @@ public:
     }
 
     void release(const ReleaseRequest& request, const ElectionCall& call) {
+        if (request.id != 0)
+            return by_id_.release(request, call, election_answer(call));
         const auto held = call.caller().state<HeldNames>()->holders.extract(request.name);
         if (held.empty())
             return call.fail("this client does not hold that name");
@@ -156,19 +167,18 @@ public:
 
 private:
     void submit(const election::Request& request, const ElectionCall& call) {
-        backend_->leader_request(request, call.then([call](const election::Reply& reply) {
-            call.reply(election_reply(reply), {reply.error, reply.code});
-        }));
+        backend_->leader_request(request, call.then(election_answer(call)));
     }
 
     LeaderBackend* backend_;
+    LeaderHolds by_id_;
     std::uint64_t last_holder_ = 0;
 };
 
 }  // namespace
 
 void add_leader_handlers(Router& router, Backend& backend) {
-    auto& handlers = router.make<LeaderHandlers>(backend.leader);
+    auto& handlers = router.make<LeaderHandlers>(backend);
     router.add(commands::leader, &LeaderHandlers::leader, handlers);
     const auto add = [&](const auto& command, auto method) {
         router.add(command, method, handlers).error_body = [](format::Encoding encoding) {

@@ -140,8 +140,7 @@ struct KeysReply {
 
 namespace commands {
 inline constexpr Command<EventRequest, LtimeReply> event{"event", App, Serf | ExtendedReply};
-inline constexpr Command<QueryRequest, LtimeReply> query{"query", Write,
-                                                         Serf | ExtendedReply};
+inline constexpr Command<QueryRequest, LtimeReply> query{"query", Write, Serf | ExtendedReply};
 inline constexpr Command<RespondRequest, NoBody> respond{"respond", Write, Serf | PerConnection};
 inline constexpr Command<KeyRequest, KeysReply> install_key{"install-key", Write, Serf};
 inline constexpr Command<KeyRequest, KeysReply> use_key{"use-key", Write, Serf};

@@ -67,6 +67,8 @@ public:
     virtual void yield() = 0;
     // Calls `step` in a later iteration of the event loop, unless the client has gone by then.
     virtual void continue_later(std::function<void()> step) = 0;
+    // Likewise, but after `delay`. Only the current request may use this.
+    virtual void continue_after(Duration delay, std::function<void()> step) = 0;
     // Closes the connection after the queued output.
     virtual void end() = 0;
 
@@ -106,7 +108,7 @@ public:
 
     // Wraps the completion of a backend request. If the client has gone, `done` is not called.
     // Otherwise the client's next request follows it. A call may be used after its handler has
-    // returned only from within such a completion, or from Caller::continue_later().
+    // returned only from within such a completion, or from a step that Caller continues with.
     template <class Done>
     auto then(Done done) const {
         return [alive = alive_, done = std::move(done)](const auto&... result) {

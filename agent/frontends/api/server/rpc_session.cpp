@@ -223,6 +223,11 @@ void RpcSession::continue_later(std::function<void()> step) {
     sink_->call_again();
 }
 
+void RpcSession::continue_after(Duration delay, std::function<void()> step) {
+    timed_step_ = std::move(step);
+    sink_->wake_after(delay);
+}
+
 void RpcSession::end() {
     ended_ = true;
     busy_ = false;
@@ -388,6 +393,10 @@ void RpcSession::on_view(std::uint64_t index) {
 }
 
 void RpcSession::on_timer() {
+    if (const auto step = std::exchange(timed_step_, nullptr); step && !ended_) {
+        step();
+        return process_input();
+    }
     if (!std::exchange(parked_body_, std::nullopt))
         return;
     count("index-not-reached");

@@ -92,6 +92,7 @@ public:
     void process_input() override;
     void yield() override { yield_at_ = requests_; }
     void continue_later(std::function<void()> step) override;
+    void continue_after(Duration delay, std::function<void()> step) override;
     void end() override;
 
 private:
@@ -131,6 +132,7 @@ private:
     bool busy_ = false;                 // it has not been answered yet
     std::optional<Value> parked_body_;  // set while it waits for its MinIndex
     std::function<void()> next_step_;   // see continue_later()
+    std::function<void()> timed_step_;  // see continue_after()
 
     std::uint64_t requests_ = 0;
     std::uint64_t yield_at_ = 0;  // the count of requests at which other clients go first
