@@ -66,6 +66,9 @@ paths:
   /v1/leader:
     get:
       summary: Get the leader and the voters
+      parameters:
+        - $ref: "#/components/parameters/Index"
+        - $ref: "#/components/parameters/Wait"
       responses:
         "200": {description: The leader, content: {application/json: {schema: {$ref: "#/components/schemas/Leader"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -77,6 +80,8 @@ paths:
         have locks, the list is empty and `reason` says why.
       parameters:
         - {name: name, in: query, description: "Only this lock", schema: {type: string}}
+        - $ref: "#/components/parameters/Index"
+        - $ref: "#/components/parameters/Wait"
       responses:
         "200": {description: Locks, content: {application/json: {schema: {$ref: "#/components/schemas/Locks"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -84,8 +89,22 @@ paths:
     get:
       summary: List the jobs of `muster once`, with their last period
       description: The list may be 5 seconds old. Failures are reported as for /v1/locks.
+      parameters:
+        - $ref: "#/components/parameters/Index"
+        - $ref: "#/components/parameters/Wait"
       responses:
         "200": {description: Jobs, content: {application/json: {schema: {$ref: "#/components/schemas/Jobs"}}}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/kv:
+    get:
+      summary: List the shared settings, or wait for a change
+      description: Only the Unix socket serves this path, and TCP returns 404. Returns 503 until the agent has the settings.
+      parameters:
+        - {name: prefix, in: query, description: "Only keys that start with this text", schema: {type: string}}
+        - $ref: "#/components/parameters/Index"
+        - $ref: "#/components/parameters/Wait"
+      responses:
+        "200": {description: Settings, content: {application/json: {schema: {$ref: "#/components/schemas/Settings"}}}}
         default: {$ref: "#/components/responses/Refused"}
   /v1/coordinates:
     get:
@@ -105,6 +124,8 @@ paths:
       parameters:
         - {name: ring, in: query, description: "Ring name; defaults to the ring `default`", schema: {type: string}}
         - {name: at, in: query, description: "Return a past ring: a change number, a timestamp (RFC 3339), a date, a time of day or an age (10m)", schema: {type: string}}
+        - $ref: "#/components/parameters/Index"
+        - $ref: "#/components/parameters/Wait"
       responses:
         "200": {description: The ring, content: {application/json: {schema: {$ref: "#/components/schemas/Ring"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -125,6 +146,8 @@ paths:
         - {name: addresses, in: query, description: "Also list the owners' addresses", schema: {type: boolean}}
         - {name: distinct_zones, in: query, description: "Prefer owners in different zones", schema: {type: boolean}}
         - {name: ring, in: query, description: "Ring name, as for `/v1/ring`", schema: {type: string}}
+        - $ref: "#/components/parameters/Index"
+        - $ref: "#/components/parameters/Wait"
       responses:
         "200": {description: Owners, content: {application/json: {schema: {$ref: "#/components/schemas/Owners"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -154,6 +177,9 @@ paths:
   /v1/hosts:
     get:
       summary: List the invited hosts and the other members, and who has the current key
+      parameters:
+        - $ref: "#/components/parameters/Index"
+        - $ref: "#/components/parameters/Wait"
       responses:
         "200": {description: Hosts, content: {application/json: {schema: {$ref: "#/components/schemas/Hosts"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -201,6 +227,9 @@ paths:
   /healthz/startup: {get: {summary: "Check that the agent has joined or has tried for a minute", responses: {"200": {$ref: "#/components/responses/Well"}, "503": {$ref: "#/components/responses/Unwell"}}}}
   /metrics: {get: {summary: "Get metrics in the Prometheus text format", responses: {"200": {description: Metrics, content: {text/plain: {schema: {type: string}}}}}}}
 components:
+  parameters:
+    Index: {name: index, in: query, description: "Wait until the response has another index. Returns 503 if 1,000 requests are already waiting.", schema: {type: integer, minimum: 0}}
+    Wait: {name: wait, in: query, description: "Timeout for `index` (default 30s, maximum 5m), after which the current answer is returned", schema: {type: string}}
   responses:
     Refused: {description: The request failed, content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
     Well: {description: The check passed, content: {text/plain: {schema: {type: string}}}}
@@ -213,6 +242,25 @@ components:
     Tags: {type: object, additionalProperties: {type: string}}
     Base64Pairs: {type: object, additionalProperties: {type: string}, description: "The pairs that are not UTF-8, with key and value in base64"}
     Fingerprint: {type: string, pattern: "^[0-9a-f]{16}$"}
+    Index: {type: integer, format: int64, minimum: 1, description: "A 53-bit hash of the answer without its countdowns, for the parameter `index`. A past ring has none."}
+    Settings:
+      type: object
+      required: [entries, index]
+      properties:
+        index: {$ref: "#/components/schemas/Index"}
+        entries:
+          type: array
+          description: Sorted by key
+          items:
+            type: object
+            required: [key, value, writer, time]
+            properties:
+              key: {type: string}
+              value: {type: string}
+              value_base64: {type: string}
+              writer: {type: string, description: "The member on which it was written"}
+              writer_base64: {type: string}
+              time: {type: string, format: date-time, description: "Of the write, by the writer's clock"}
     Member:
       type: object
       required: [name, addr, port, status, tags, incarnation, since, held_out, drained, protocol]
@@ -299,8 +347,9 @@ components:
         incomplete: {type: boolean, description: "Some members' instances may be missing"}
     Owners:
       type: object
-      required: [ring, fingerprint, key, owners]
+      required: [ring, fingerprint, key, owners, index]
       properties:
+        index: {$ref: "#/components/schemas/Index"}
         ring: {type: string}
         fingerprint: {$ref: "#/components/schemas/Fingerprint"}
         key: {type: string}
@@ -309,8 +358,9 @@ components:
         addresses: {type: array, items: {type: string}, description: "If requested: IP:PORT in a ring with a service, and else the IP"}
     Hosts:
       type: object
-      required: [enrolled, self, key, key_changes, hosts]
+      required: [enrolled, self, key, key_changes, hosts, index]
       properties:
+        index: {$ref: "#/components/schemas/Index"}
         enrolled: {type: boolean, description: "False if this agent has no identity. It then lists no hosts."}
         self: {type: string}
         self_base64: {type: string}
@@ -345,8 +395,9 @@ components:
         notes: {type: array, items: {type: string}, description: "Only with `notes=true`"}
     Locks:
       type: object
-      required: [locks]
+      required: [locks, index]
       properties:
+        index: {$ref: "#/components/schemas/Index"}
         locks: {type: array, items: {$ref: "#/components/schemas/Lock"}, description: "Sorted by name"}
         reason: {type: string, description: "Why the cluster cannot have locks, and what to do"}
         reason_base64: {type: string}
@@ -373,8 +424,9 @@ components:
               data_base64: {$ref: "#/components/schemas/Base64Pairs"}
     Jobs:
       type: object
-      required: [jobs]
+      required: [jobs, index]
       properties:
+        index: {$ref: "#/components/schemas/Index"}
         jobs:
           type: array
           items:
@@ -438,8 +490,9 @@ components:
             additionalProperties: {type: string}
     Leader:
       type: object
-      required: [mode, fenced, leader, addr, self, term, lease_ms, needed, reachable, voters, cluster_id, age_ms]
+      required: [mode, fenced, leader, addr, self, term, lease_ms, needed, reachable, voters, cluster_id, age_ms, index]
       properties:
+        index: {$ref: "#/components/schemas/Index"}
         mode: {type: string, enum: [quorum, view, "off"]}
         fenced: {type: boolean}
         leader: {type: string, nullable: true}
@@ -520,6 +573,7 @@ components:
       type: object
       required: [ring, fingerprint, since, algorithm, vnodes, replicas, pending, pending_ms, held_out, moving, joining, leaving, members]
       properties:
+        index: {$ref: "#/components/schemas/Index"}
         ring: {type: string}
         fingerprint: {$ref: "#/components/schemas/Fingerprint"}
         approximate: {type: boolean, description: "Present if a past ring differs from the one that the agent used then"}
