@@ -12,7 +12,7 @@ install(FILES examples/vip/README.md examples/vip/vip.service DESTINATION ${exam
 install(PROGRAMS examples/vip/vip.py DESTINATION ${examples}/vip)
 install(DIRECTORY examples/alerts examples/kubernetes examples/templates DESTINATION ${examples})
 install(FILES examples/cron/README.md examples/cron/hourly examples/cron/nightly DESTINATION ${examples}/cron)
-install(FILES examples/http/deploy.go examples/http/deploy.mjs DESTINATION ${examples}/http)
+install(FILES examples/http/deploy.go examples/http/deploy.mjs examples/http/worker.mjs DESTINATION ${examples}/http)
 install(PROGRAMS examples/http/lock.sh DESTINATION ${examples}/http)
 install(FILES examples/locks/README.md examples/locks/singleton.service examples/locks/rolling-reboot.service
     examples/locks/rolling-reboot.timer examples/locks/rolling-reboot-unlock.service DESTINATION ${examples}/locks)
