@@ -12,7 +12,7 @@ namespace muster::http {
 namespace {
 
 // The least time between two rounds of checks. It bounds the work for a burst of changes.
-constexpr Duration round_gap = std::chrono::milliseconds(20);
+constexpr Duration round_gap = std::chrono::milliseconds(10);
 
 }  // namespace
 
