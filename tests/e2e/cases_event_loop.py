@@ -81,6 +81,8 @@ def use_routes(agent: MusterAgent) -> None:
     routes = re.findall(r"^  (/\S+):", Path(ROOT, "agent/frontends/http/page/openapi.yaml").read_text(), re.M)
     check(set(PROBES) < set(routes), f"the routes: {routes}")
     queries = {"/v1/ring/owners": "?key=k", "/v1/pick": "?name=web", "/v1/explain": f"?member={agent.name}"}
+    routes.remove("/v1/kv")  # Only the socket serves it.
+    check_equal(end(begin(agent, "/v1/kv", method="GET")).status, 200, "/v1/kv")
     for route in routes:
         check_equal(status_of(agent, HTTP_PORT, "GET", route + queries.get(route, "")), 200, route)
     check_equal(end(begin(agent, "doctor")).status, 200, "a command over HTTP")

@@ -37,6 +37,11 @@ class Reply:
     def json(self):
         return json.loads(self.body)
 
+    @property
+    def without_index(self):
+        """The JSON that `muster` prints, for a read whose index is a hash."""
+        return {key: value for key, value in self.json.items() if key != "index"}
+
 
 def get(agent, path, host=None, method="GET", timeout=20, **headers) -> Reply:
     connection = http.client.HTTPConnection(agent.ip, HTTP_PORT, timeout=timeout)
@@ -120,9 +125,9 @@ def http_shows_what_the_command_line_shows(run):
     cluster.converge()
     members = answer(agent, "/v1/members").json
     check_equal(members, agent.json("members"), "the members")
-    check_equal(answer(agent, "/v1/leader").json | {"age_ms": 0}, agent.json("leader") | {"age_ms": 0}, "the leader")
-    wait_until(lambda: answer(agent, "/v1/ring").json == agent.json("ring", "show"), 20, "the same ring")
-    check_equal(answer(agent, "/v1/ring?ring=default").json, agent.json("ring", "show"), "the ring by its name")
+    check_equal(answer(agent, "/v1/leader").without_index | {"age_ms": 0}, agent.json("leader") | {"age_ms": 0}, "the leader")
+    wait_until(lambda: answer(agent, "/v1/ring").without_index == agent.json("ring", "show"), 20, "the same ring")
+    check_equal(answer(agent, "/v1/ring?ring=default").without_index, agent.json("ring", "show"), "the ring by its name")
     check_equal(sorted(answer(agent, "/v1/ring/status").json["agree"]), sorted([agent.name, other.name]), "who uses it")
     history = [json.loads(line) for line in agent.cli("--format=json", "history").stdout.splitlines()]
     page = answer(agent, "/v1/history?limit=1000").json
@@ -506,7 +511,7 @@ def every_answer_is_as_the_openapi_file_says(run):
              "/v1/pick?name=web", "/v1/pick?name=none", "/v1/ring/owners?key=a", "/v1/ring/owners", "/v1/doctor",
              "/v1/locks", "/v1/locks?x=1", "/v1/jobs", "/v1/jobs?x=1", "/v1/hosts", "/v1/hosts?x=1", "/v1/data", "/v1/data?x=1",
              "/v1/history?limit=1000", "/v1/history?from=x", f"/v1/explain?member={other.name}", f"/v1/explain?member={agent.name}",
-             "/v1/explain?member=nobody", "/v1/explain", "/v1/info", "/v1/watch?on=nothing", "/healthz/live", "/healthz/ready",
+             "/v1/kv", "/v1/explain?member=nobody", "/v1/explain", "/v1/info", "/v1/watch?on=nothing", "/healthz/live", "/healthz/ready",
              "/healthz/startup", "/metrics"]
     answers = []
     for path in asked:

@@ -16,7 +16,7 @@ from harness.enrolment import succeeds
 from harness.services import call
 from harness.waiting import check, check_equal, wait_until
 
-LIMIT, TIMEOUT = 1000, 60
+LIMIT, TIMEOUT = 1200, 60
 READ = "GET /v1/members HTTP/1.1\r\n\r\n"
 
 

@@ -122,7 +122,7 @@ def the_http_socket_rejects_bad_requests_and_changes_nothing(run):
             ("lock-hold", '{"Name":"a","ID":1}', 409, "no-voters"),
             ("tags", change.ljust(512 * 1024 + 1), 413, "the limit is 524288"),
             ("tags", change.ljust(3 << 20), 413, "Too Large"),
-            *((name, "", 404, "lasting connection") for name in ("watch", "stream", "leader-hold", "service-attach"))]:
+            *((name, "", 404, "lasting connection") for name in ("watch", "stream", "respond", "service-attach"))]:
         reply = end(begin(agent, path, body))
         check(reply.status == status and text in reply.body.decode(), f"{path}: {reply.status} {reply.body}")
     check_equal(end(begin(agent, "leave", method="GET")).headers["Allow"], "POST", "GET of a command")
@@ -182,6 +182,8 @@ def the_http_socket_describes_its_commands_as_they_reply(run):
     requests = {"lock-hold": renewal, "pick": {"Name": "web"}, "ring-owners": {"Keys": ["a"]}, "event": {"Name": "e"},
                 "ring-diff": {"With": "new"}, "explain": {"Member": agent.name}, "hooks-test": {"Hook": "h"},
                 "get-coordinate": {"Node": agent.name}, "services": {"Local": True},
+                "query": {"Name": "q", "RequestAck": True, "Outcomes": True, "Timeout": "5s"},
+                "leader-hold": {"Name": "n", "ID": "1"}, "leader-release": {"Name": "n", "ID": "1"},
                 "leader-once": {"Key": "k", "Expiry": int(time.time()) + 3600},
                 "drain": {"On": False, "For": 5}}  # So short a duration adds a Warning to the reply.
     names = [path.rpartition("/")[2] for path in description.json["paths"]]
@@ -280,7 +282,8 @@ def http_addr_serves_picks_owners_and_findings_without_the_output_of_checks(run)
     check_equal(ports("name=web"), {80, 81}, "round-robin")
     check_equal(ports("name=web&instance_tag=v1"), {80}, "a filter")
     check_equal(answer(agent, "/v1/pick?name=web&key=k&n=2").json, agent.json("pick", "web", "--key=k", "-n2"), "a key")
-    check_equal(answer(agent, "/v1/ring/owners?key=a%20b").json, agent.json("ring", "owners", "a b"), "the owners")
+    check_equal(answer(agent, "/v1/ring/owners?key=a%20b").without_index, agent.json("ring", "owners", "a b"),
+                "the owners")
     for path in ("pick?name=db", "pick?name=web&tag.a=b", "ring/owners?key=a&ring=none"):
         error(agent, f"/v1/{path}", 404)
     for path in ("pick", "pick?name=web&n=101", "pick?name=web&by=random&key=k", "ring/owners?n=1"):

@@ -67,7 +67,7 @@ def a_kept_hold_is_listed_over_http_and_reported_when_its_member_fails(run):
                 "the events")
     holder = {"member": worker.name, "slot": 0, "token": token, "ttl_ms": 0, "kept": True, "age_ms": ANY,
               "revoked": False}
-    check_equal(answer(worker, "/v1/locks").json,
+    check_equal(answer(worker, "/v1/locks").without_index,
                 {"locks": [{"name": "reboot", "limit": 1, "holders": [holder], "waiters": []}]}, "the list")
 
     worker.kill()

@@ -96,4 +96,4 @@ def a_job_is_listed_over_http_and_its_name_stays_text(run):
     expect(agent, ["once", "a\x1b[2J", "--every=1h", "--", "true"], 0)
     wait_until(lambda: "claimed job a\\x1b[2J" in agent.cli("history").stdout, TIMEOUT, "the claim in the history")
     expect(agent, "jobs", 0, "a\\x1b[2J")
-    check_equal(json.loads(answer(agent, "/v1/jobs").body), agent.json("jobs"), "the list over HTTP")
+    check_equal(answer(agent, "/v1/jobs").without_index, agent.json("jobs"), "the list over HTTP")

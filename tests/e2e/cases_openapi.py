@@ -7,6 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from cases_http import answer, get, serving
+from cases_http_freshness import read
+from cases_http_socket import with_socket
 from cases_lock_api import STEADY, VOTER
 from harness.agents import ROOT, MusterAgent, run_in
 from harness.cases import Run, case
@@ -73,7 +75,7 @@ def openapi_describes_a_cluster_through_failures_and_elections(run: Run) -> None
 def openapi_describes_the_events_of_services_locks_jobs_settings_and_hosts(run: Run) -> None:
     agent = serving(run.cluster(), data=True, config=STEADY + provide("web", 80, check="none"), extra=list(VOTER))
     admin = Admin(agent)
-    agent.start()
+    with_socket(agent).start()
     wait_for_events(agent, "leader-acquired", "service-up")
     check_equal(call(agent, "service-tags", Name="web", Add=["primary"])["Error"], "", "the error of service-tags")
     with LockApi(agent) as locks:
@@ -91,6 +93,8 @@ def openapi_describes_the_events_of_services_locks_jobs_settings_and_hosts(run: 
     succeeds(agent, "drain", "on")
     wait_for_events(agent, "service-tags", "service-down", "lock-acquired", "lock-kept", "lock-released", "lock-lost",
                     "job-claimed", "job-skipped", "kv-changed", "host-readmitted")
+    succeeds(agent, "kv", "put", "binary", NOT_UTF8)
+    check_equal(differences([("/v1/kv", 200, read(agent, "/v1/kv"))]), [], "the differences of the settings")
     check_equal(differences(fetch(agent, [*ROUTES, "/v1/locks", "/v1/jobs"])), [], "the differences")
 
 

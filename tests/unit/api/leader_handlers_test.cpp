@@ -214,3 +214,29 @@ TEST_CASE("leave: passes ForGood to the backend") {
     conn.send("{\"Command\":\"leave\",\"ForGood\":true}\n");
     CHECK(backend.calls == std::vector<std::string>{"leave, for good"});
 }
+
+TEST_CASE("leader handlers: the lease of an ID that has waited counts from before its request") {
+    FakeBackend backend;
+    backend.leader_reply.error = "n2 is the leader";
+    backend.leader_reply.not_leader = true;
+    TestSession conn(backend);
+    CHECK(conn.send(R"({"Command":"leader-hold","Name":"job","ID":"1","Wants":true})"
+                    "\n")
+              .empty());
+    REQUIRE(conn.link.wake);
+    backend.clock += 600ms;
+    backend.leader_reply = {};
+    backend.leader_reply.lease_ms = 790;
+    SECTION("it is granted") {
+        conn.session->on_timer();
+        CHECK_THAT(conn.take_output(), Contains(R"("LeaseMs":1390)"));
+    }
+    SECTION("it was released in the meantime") {
+        TestSession other(conn, TestSession::full_access());
+        other.send(R"({"Command":"leader-release","Name":"job","ID":"1","Resign":true})"
+                   "\n");
+        conn.session->on_timer();
+        CHECK_THAT(conn.take_output(), Contains("this ID was released"));
+        CHECK_FALSE(last<election::Released>(backend).resign);
+    }
+}

@@ -4,6 +4,7 @@ muster_test(http_tests
     commands_test.cpp
     metrics_test.cpp
     query_params_test.cpp
+    query_records_test.cpp
     server_test.cpp
     routes_test.cpp
     service_counter_test.cpp

@@ -231,7 +231,8 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: invalid parameters give 400") {
         {"/v1/history", {{"since", "12"}}, "not a change number"},
         {"/v1/history", {{"since", "1h"}, {"until", "2h"}}, "is empty"},
         {"/v1/explain", {}, "parameter 'member' is required"},
-        {"/v1/leader", {{"x", "1"}}, "this path takes no parameters"},
+        {"/v1/info", {{"x", "1"}}, "this path takes no parameters"},
+        {"/v1/leader", {{"x", "1"}}, "valid parameters: index, wait"},
         // Ignoring a filter that the path does not have would return everything.
         {"/metrics", {{"tag.role", "web"}}, "unknown parameter 'tag.role'"},
         {"/v1/history",
@@ -267,8 +268,9 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: locks are filtered from one shared list
     get("/v1/locks", {{"name", "b"}});
     CHECK(receive<api::LocksRequest>(Locks, "locks").name.empty());
     reply(Locks, {}, api::encode(api::LocksReply{{{.name = "a"}, {.name = "b", .limit = 2}}}));
-    CHECK(*response().body == R"({"locks":[{"name":"b","limit":2,"holders":[],"waiters":[]}]})"
-                              "\n");
+    CHECK_THAT(*response().body,
+               Catch::StartsWith(
+                   R"({"locks":[{"name":"b","limit":2,"holders":[],"waiters":[]}],"index":)"));
     get("/v1/locks", {{"name", std::string(65, 'x')}});
     CHECK(response().status == bad_request);
 }
