@@ -99,6 +99,7 @@ def api_regions() -> dict[str, list[str]]:
     for label, names in (("all", declared_as("Read") - per_instance),
                          ("change, or a lock user", declared_as("TakeLocks")),
                          ("change, or an application user", declared_as("App")),
+                         ("change, or an application user within `app_prefixes`", declared_as("WriteKeys")),
                          ("change, an application user, or the instance's configured `user`", per_instance),
                          ("change", declared_as("(?:Write|Register)"))):
         lines += textwrap.wrap(f"- *{label}*: " + ", ".join(f"`{name}`" for name in sorted(names)), 120,

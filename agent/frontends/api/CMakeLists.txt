@@ -47,6 +47,7 @@ add_library(muster_api STATIC
     handlers/hooks.cpp
     handlers/hosts.cpp
     handlers/instance_list.cpp
+    handlers/key_access.cpp
     handlers/key_text.cpp
     handlers/kv.cpp
     handlers/leader.cpp

@@ -1,6 +1,7 @@
 #include "agent/frontends/api/protocol/data.h"
 
 #include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/handlers/key_access.h"
 
 namespace muster::api {
 
@@ -20,12 +21,14 @@ void read_data(DataBackend& backend, const DataRequest& request, const Call<Data
 
 void set_data(DataBackend& backend, const DataSetRequest& request,
               const Call<DataWriteReply>& call) {
-    backend.write(request.key, request.value, answer_data_call(call));
+    if (authorize_key(call, request.key))
+        backend.write(request.key, request.value, answer_data_call(call));
 }
 
 void delete_data(DataBackend& backend, const DataDeleteRequest& request,
                  const Call<DataWriteReply>& call) {
-    backend.write(request.key, std::nullopt, answer_data_call(call));
+    if (authorize_key(call, request.key))
+        backend.write(request.key, std::nullopt, answer_data_call(call));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "agent/frontends/api/protocol/kv.h"
 
 #include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/handlers/key_access.h"
 
 namespace muster::api {
 
@@ -11,12 +12,20 @@ constexpr auto read_settings = [](KvBackend& backend, const auto& request, const
     call.finish((backend.*Method)(request));
 };
 
-template <auto Method>
-constexpr auto write_settings =
-    [](KvBackend& backend, const auto& request, const Call<KvWriteReply>& call) {
-        (backend.*Method)(
-            request, call.then([call](const Result<KvWriteReply>& reply) { call.finish(reply); }));
-    };
+auto answer_write(const Call<KvWriteReply>& call) {
+    return call.then([call](const Result<KvWriteReply>& reply) { call.finish(reply); });
+}
+
+void put_setting(KvBackend& backend, const KvPutRequest& request, const Call<KvWriteReply>& call) {
+    if (authorize_key(call, request.key))
+        backend.put(request, answer_write(call));
+}
+
+void delete_settings(KvBackend& backend, const KvDeleteRequest& request,
+                     const Call<KvWriteReply>& call) {
+    if (authorize_key(call, *request.key))
+        backend.remove(request, answer_write(call));
+}
 
 void list_settings(KvBackend& backend, const KvListRequest& request,
                    const Call<KvListReply>& call) {
@@ -30,8 +39,8 @@ void add_kv_handlers(Router& router, Backend& backend) {
     router.add(commands::kv_get, read_settings<&KvBackend::get>, backend.settings);
     router.add(commands::kv_list, list_settings, backend.settings);
     router.add(commands::kv_status, read_settings<&KvBackend::status>, backend.settings);
-    router.add(commands::kv_put, write_settings<&KvBackend::put>, backend.settings);
-    router.add(commands::kv_delete, write_settings<&KvBackend::remove>, backend.settings);
+    router.add(commands::kv_put, put_setting, backend.settings);
+    router.add(commands::kv_delete, delete_settings, backend.settings);
 }
 
 }  // namespace muster::api

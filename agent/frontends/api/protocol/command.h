@@ -23,9 +23,10 @@ struct NoBody {
 };
 
 // TakeLocks covers leases and claims of jobs, Register covers registered instances, and App
-// covers this member's tags, user events and leading. Write includes them all, and covers
-// everything else that acts on the cluster or reveals its keys.
-enum class Permission : std::uint8_t { Read, TakeLocks, Register, App, Write };
+// covers this member's tags, user events and leading. WriteKeys covers settings and member data,
+// and its handlers must check the key. Write includes them all, and covers everything else that
+// acts on the cluster or reveals its keys.
+enum class Permission : std::uint8_t { Read, TakeLocks, Register, App, WriteKeys, Write };
 
 // What is known about a command regardless of its types.
 struct CommandInfo {

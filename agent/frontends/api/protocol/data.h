@@ -95,8 +95,8 @@ struct DataWriteReply {
 
 namespace commands {
 inline constexpr Command<DataRequest, DataReply> data{"data", Read, WaitsForIndex};
-inline constexpr Command<DataSetRequest, DataWriteReply> data_set{"data-set", Write};
-inline constexpr Command<DataDeleteRequest, DataWriteReply> data_delete{"data-delete", Write};
+inline constexpr Command<DataSetRequest, DataWriteReply> data_set{"data-set", WriteKeys};
+inline constexpr Command<DataDeleteRequest, DataWriteReply> data_delete{"data-delete", WriteKeys};
 }  // namespace commands
 
 }  // namespace muster::api

@@ -119,8 +119,8 @@ struct KvStatusReply {
 namespace commands {
 inline constexpr Command<KvGetRequest, KvGetReply> kv_get{"kv-get", Read, WaitsForIndex};
 inline constexpr Command<KvListRequest, KvListReply> kv_list{"kv-list", Read, WaitsForIndex};
-inline constexpr Command<KvPutRequest, KvWriteReply> kv_put{"kv-put", Write};
-inline constexpr Command<KvDeleteRequest, KvWriteReply> kv_delete{"kv-delete", Write};
+inline constexpr Command<KvPutRequest, KvWriteReply> kv_put{"kv-put", WriteKeys};
+inline constexpr Command<KvDeleteRequest, KvWriteReply> kv_delete{"kv-delete", WriteKeys};
 inline constexpr Command<KvStatusRequest, KvStatusReply> kv_status{"kv-status", Read};
 }  // namespace commands
 

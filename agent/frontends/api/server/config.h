@@ -49,6 +49,8 @@ struct ServerConfig {
     // Those who may also do what an application needs on its own host. See Access::is_app.
     std::vector<uid_t> app_users;
     std::vector<gid_t> app_groups;
+    // They may write the settings and the member data whose keys begin with one of these.
+    std::vector<std::string> app_prefixes;
     // Serf's RPC over TCP. An address other than loopback requires an auth_key.
     std::optional<Endpoint> rpc;
     std::string auth_key;    // the token of TCP clients; empty if none is required

@@ -355,8 +355,9 @@ void RpcSession::take_request(const Value& body) {
         return reject("authentication-required", errors::auth_required);
     const bool is_lock = command.permission == Permission::TakeLocks;
     const bool is_for_apps = command.permission == Permission::App;
+    const bool writes_keys = command.permission == Permission::WriteKeys;
     if (command.permission != Permission::Read && !access_.may_change &&
-        !(is_lock && access_.may_lock) && !(is_for_apps && access_.is_app) &&
+        !(is_lock && access_.may_lock) && !((is_for_apps || writes_keys) && access_.is_app) &&
         !(command.permission == Permission::Register && access_.may_register)) {
         count("permission");
         const char* hint =
