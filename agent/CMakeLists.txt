@@ -37,6 +37,7 @@ add_library(muster_agent STATIC
     controllers/file_checker.cpp
     controllers/history_controller.cpp
     controllers/host_controller.cpp
+    controllers/kv_confirmer.cpp
     controllers/kv_controller.cpp
     controllers/leader_controller.cpp
     controllers/leader_hooks.cpp

@@ -31,15 +31,25 @@ public:
     template <class Request, class Reply>
     Result<Reply> call(const api::Command<Request, Reply>& command,
                        const std::type_identity_t<Request>& request, api::Deadline deadline) {
+        api::Outcome<Reply> outcome = exchange(command, request, deadline);
+        return outcome.error ? Result<Reply>(*outcome.error) : std::move(outcome.reply);
+    }
+    // Like call(), but also returns the reply that comes with an error. The agent may take `wait`
+    // longer than the deadline to reply.
+    template <class Request, class Reply>
+    api::Outcome<Reply> exchange(const api::Command<Request, Reply>& command,
+                                 const std::type_identity_t<Request>& request,
+                                 api::Deadline deadline, Duration wait = {}) {
+        const api::Deadline reply_by = deadline ? api::Deadline(*deadline + wait) : deadline;
         while (api::Client* const agent = open(deadline)) {
-            auto outcome = agent->exchange(command, request, {.deadline = deadline});
+            auto outcome = agent->exchange(command, request, {.deadline = reply_by});
             const std::optional<muster::Error> failure = outcome ? outcome->error : outcome.error();
             if (failure && is_temporary(*failure, outcome.has_value())) {
                 record_failure(*failure);
                 continue;
             }
             record_success();
-            return failure ? Result<Reply>(*failure) : std::move(outcome->reply);
+            return outcome ? *std::move(outcome) : api::Outcome<Reply>{failure, {}};
         }
         throw error();
     }

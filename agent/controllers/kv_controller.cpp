@@ -124,33 +124,43 @@ Result<api::KvStatusReply> KvController::status(const api::KvStatusRequest& requ
                                                      : api::KvState::Superseded};
 }
 
-void KvController::put(const api::KvPutRequest& request, Done done) {
-    write({request.key}, request.value, std::move(done));
+void KvController::put(const api::KvPutRequest& request, Client client, Done done) {
+    write({request.key}, request.value, request.wait, std::move(client), std::move(done));
 }
 
-void KvController::remove(const api::KvDeleteRequest& request, Done done) {
+void KvController::remove(const api::KvDeleteRequest& request, Client client, Done done) {
     std::vector<Bytes> keys;
-    if (!request.recurse)
-        return write({*request.key}, std::nullopt, std::move(done));
-    for (const kv::Record* record : entries_with_prefix(settings_of(driver_).map(), *request.key))
-        keys.push_back(record->entry->key);
-    write(std::move(keys), std::nullopt, std::move(done));
+    if (request.recurse)
+        for (const kv::Record* each : entries_with_prefix(settings_of(driver_).map(), *request.key))
+            keys.push_back(each->entry->key);
+    // Other members may still have keys that an earlier delete has removed here. A wait therefore
+    // needs a write to ask about even if no key matches, and any key with the prefix will do.
+    if (!request.recurse || (keys.empty() && request.wait > Duration::zero()))
+        keys.push_back(request.key->empty() ? "/" : *request.key);
+    write(std::move(keys), std::nullopt, request.wait, std::move(client), std::move(done));
 }
 
 // A write before the first pull would be stored, and a restart would then serve that partial map.
-void KvController::write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done) {
+void KvController::write(std::vector<Bytes> keys, std::optional<Bytes> value, Duration wait,
+                         Client client, Done done) {
     if (!settings_of(driver_).accepts_writes())
-        return done(settings_not_ready(driver_, writer_));
-    const auto on_stored = [this, done = std::move(done)](const Result<kv::Stamp>& stamp) {
+        return done({}, settings_not_ready(driver_, writer_));
+    // A member pulls all records that differ at once, so the last key stands for the others.
+    const auto on_stored = [this, key = keys.empty() ? Bytes() : keys.back(), wait,
+                            client = std::move(client),
+                            done = std::move(done)](const Result<kv::Stamp>& stamp) {
         if (!stamp)
-            return done(stamp.error());
+            return done({}, stamp.error());
         api::KvWriteReply reply{{stamp->time_ms, stamp->id}};
         if (!settings_of(driver_).can_announce()) {
             reply.warning =
                 "this member cannot set the tag 'muster.kv', so the write may take minutes to "
                 "spread: remove some of its tags, or write on another member";
         }
-        done(reply);
+        if (wait == Duration::zero())
+            return done(reply, {});
+        reply.superseded = status({key, reply.stamp})->state == api::KvState::Superseded;
+        confirmer_.confirm({key, std::move(reply), wait, client, done});
     };
     writer_.write({std::move(keys), std::move(value), on_stored});
 }

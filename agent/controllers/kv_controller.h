@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "agent/controllers/kv_confirmer.h"
 #include "agent/controllers/status_source.h"
 #include "agent/frontends/api/backend/kv.h"
 #include "agent/runtime/kv_writer.h"
@@ -13,8 +14,8 @@ namespace muster {
 class KvController final : public api::KvBackend, public StatusSource {
 public:
     KvController(EventLoop& loop, const NodeDriver& driver, KvWriter& writer,
-                 journal::Journal& journal)
-        : loop_(loop), driver_(driver), writer_(writer), journal_(journal) {}
+                 KvConfirmer& confirmer, journal::Journal& journal)
+        : loop_(loop), driver_(driver), writer_(writer), confirmer_(confirmer), journal_(journal) {}
 
     // Records a change if the previous run stored settings that the history lacks.
     void start();
@@ -25,20 +26,22 @@ public:
     Result<api::KvGetReply> get(const api::KvGetRequest& request) const override;
     Result<api::KvListReply> list(const api::KvListRequest& request) const override;
     Result<api::KvStatusReply> status(const api::KvStatusRequest& request) const override;
-    void put(const api::KvPutRequest& request, Done done) override;
-    void remove(const api::KvDeleteRequest& request, Done done) override;
+    void put(const api::KvPutRequest& request, Client client, Done done) override;
+    void remove(const api::KvDeleteRequest& request, Client client, Done done) override;
 
     void add_stats(api::Stats& stats) const override;
     void add_findings(diagnostics::Report& report) const override;
 
 private:
-    void write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done);
+    void write(std::vector<Bytes> keys, std::optional<Bytes> value, Duration wait, Client client,
+               Done done);
     void record_change();
     Duration behind_for() const;
 
     EventLoop& loop_;
     const NodeDriver& driver_;
     KvWriter& writer_;
+    KvConfirmer& confirmer_;
     journal::Journal& journal_;
     std::set<Bytes> changed_;  // since the last event
     TimePoint next_event_{};

@@ -28,7 +28,7 @@ def as_nobody(agent, status, command, **fields):
 def write_in_every_way(agent, status, key):
     return [as_nobody(agent, status, command, Key=key, **fields) for command, fields in (
         ("kv-delete", {}), ("kv-delete", {"Recurse": True}), ("data-delete", {}),
-        ("kv-put", {"Value": "app"}), ("data-set", {"Value": "app"}))]
+        ("kv-put", {"Value": "app", "Wait": "10s"}), ("data-set", {"Value": "app"}))]
 
 
 def settings(agent):

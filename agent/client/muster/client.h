@@ -47,6 +47,13 @@ public:
     using std::runtime_error::runtime_error;
 };
 
+// A change of the settings is stored on this host, but a live member has not confirmed it in time,
+// or another write to the key has won. The change is not undone.
+class UnconfirmedError : public Error {
+public:
+    using Error::Error;
+};
+
 struct Options {
     std::string socket;                            // empty: $MUSTER_API or the default path
     Duration patience = std::chrono::seconds(10);  // timeout for an unresponsive agent
@@ -193,6 +200,10 @@ public:
     // change is stored on this host. They require write access.
     void kv_put(const std::string& key, const std::string& value);
     void kv_delete(const std::string& key);
+    // These also wait until every live member has stored the change, and return the number of hosts
+    // that have it. They throw UnconfirmedError after `wait`, which must be from 1 ms to 24 h.
+    std::size_t kv_put_and_wait(const std::string& key, const std::string& value, Duration wait);
+    std::size_t kv_delete_and_wait(const std::string& key, Duration wait);
     // These read the local copy. An agent that has not received it counts as one that is down.
     std::optional<std::string> kv_get(const std::string& key);
     std::map<std::string, std::string> kv_list(const std::string& prefix = {});

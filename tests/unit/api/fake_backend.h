@@ -66,8 +66,8 @@ struct FakeKv final : KvBackend {
     Result<KvGetReply> get(const KvGetRequest&) const override { return not_ready(); }
     Result<KvListReply> list(const KvListRequest&) const override { return not_ready(); }
     Result<KvStatusReply> status(const KvStatusRequest&) const override { return not_ready(); }
-    void put(const KvPutRequest&, Done done) override { done(not_ready()); }
-    void remove(const KvDeleteRequest&, Done done) override { done(not_ready()); }
+    void put(const KvPutRequest&, Client, Done done) override { done({}, not_ready()); }
+    void remove(const KvDeleteRequest&, Client, Done done) override { done({}, not_ready()); }
 };
 
 class FakeBackend final : public MemberBackend,

@@ -13,18 +13,23 @@ constexpr auto read_settings = [](KvBackend& backend, const auto& request, const
 };
 
 auto answer_write(const Call<KvWriteReply>& call) {
-    return call.then([call](const Result<KvWriteReply>& reply) { call.finish(reply); });
+    return call.then([call](const KvWriteReply& reply, const Error& error) {
+        if (error.text.empty() || !reply.confirmed.empty())
+            call.reply(reply, error);
+        else
+            call.fail(error);
+    });
 }
 
 void put_setting(KvBackend& backend, const KvPutRequest& request, const Call<KvWriteReply>& call) {
     if (authorize_key(call, request.key))
-        backend.put(request, answer_write(call));
+        backend.put(request, call.client(), answer_write(call));
 }
 
 void delete_settings(KvBackend& backend, const KvDeleteRequest& request,
                      const Call<KvWriteReply>& call) {
     if (authorize_key(call, *request.key))
-        backend.remove(request, answer_write(call));
+        backend.remove(request, call.client(), answer_write(call));
 }
 
 void list_settings(KvBackend& backend, const KvListRequest& request,

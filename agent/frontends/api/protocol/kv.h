@@ -54,12 +54,25 @@ struct KvListReply {
     }
 };
 
+inline constexpr Duration max_kv_wait = std::chrono::hours(24);
+// The members get this long to answer even at the end of a wait, so the reply can be this late.
+inline constexpr Duration kv_wait_overrun = std::chrono::seconds(1);
+
+inline Result<void> check_kv_wait(Duration wait) {
+    if (wait < Duration::zero() || wait > max_kv_wait)
+        return Error{"field Wait: expected a duration from 0s to 24h"};
+    return {};
+}
+
 struct KvPutRequest {
     Bytes key = {};
     std::optional<Bytes> value = {};  // required
+    Duration wait = {};               // for every live member to store the change
 
-    Fields fields() { return {{"Key", key}, {"Value", value}}; }
+    Fields fields() { return {{"Key", key}, {"Value", value}, {"Wait", wait, Field::OmitIfEmpty}}; }
     Result<void> validate() const {
+        if (auto result = check_kv_wait(wait); !result)
+            return result;
         return value ? data::check_key(key) : Error{"field Value is missing (it may be empty)"};
     }
 };
@@ -67,12 +80,21 @@ struct KvPutRequest {
 struct KvDeleteRequest {
     std::optional<Bytes> key = {};  // required
     bool recurse = false;           // deletes all keys that start with `key`, which may be empty
+    Duration wait = {};             // as in KvPutRequest
 
-    Fields fields() { return {{"Key", key}, {"Recurse", recurse, Field::OmitIfEmpty}}; }
+    Fields fields() {
+        return {{"Key", key},
+                {"Recurse", recurse, Field::OmitIfEmpty},
+                {"Wait", wait, Field::OmitIfEmpty}};
+    }
     Result<void> validate() const {
         if (!key)
             return Error{"field Key is missing"};
-        return recurse ? Result<void>() : data::check_key(*key);
+        if (auto result = check_kv_wait(wait); !result)
+            return result;
+        // A delete that waits may have to write the prefix itself as a key.
+        const bool is_any_prefix = recurse && (key->empty() || wait == Duration::zero());
+        return is_any_prefix ? Result<void>() : data::check_key(*key);
     }
 };
 
@@ -84,12 +106,31 @@ struct KvStamp {
     Fields fields() { return {{"TimeMs", time_ms}, {"ID", id, Field::Decimal}}; }
 };
 
+// If a write with `wait` is not confirmed, this reply comes together with an error.
 struct KvWriteReply {
     KvStamp stamp = {};
     Bytes warning = {};
+    // The rest is set only with `wait`. The lists are sorted.
+    std::vector<Bytes> confirmed = {};  // have stored this write or a later one; never empty
+    std::vector<Bytes> missing = {};    // the other live members
+    std::vector<Bytes> failed = {};     // the failed members, which are not waited for
+    bool superseded = false;            // a member has a later write to the key
 
-    Fields fields() { return {{"Stamp", stamp}, {"Warning", warning, Field::OmitIfEmpty}}; }
+    Fields fields() {
+        return {{"Stamp", stamp},
+                {"Warning", warning, Field::OmitIfEmpty},
+                {"Confirmed", confirmed, Field::OmitIfEmpty},
+                {"Missing", missing, Field::OmitIfEmpty},
+                {"Failed", failed, Field::OmitIfEmpty},
+                {"Superseded", superseded, Field::OmitIfEmpty}};
+    }
 };
+
+inline constexpr const char* kv_superseded_error = "another write to this key has won";
+// For a reply without `confirmed`. An agent ignores a field that it does not know.
+inline constexpr const char* kv_wait_ignored_error =
+    "the change is stored on this host, but its agent is too old to wait for the other members "
+    "(upgrade and restart musterd)";
 
 struct KvStatusRequest {
     Bytes key = {};
