@@ -32,6 +32,10 @@ public:
     std::optional<std::uint64_t> paused_at() const override {
         return journal_.lacks_member_news() ? std::optional(journal_.start_seq()) : std::nullopt;
     }
+    bool holds_back(const hooks::EventSet& events, std::uint64_t& examined) const override {
+        return journal_.holds_back(
+            [&events](const history::Change& change) { return events.awaits(change); }, examined);
+    }
     std::optional<history::Change> request_unfenced_leader() override;
 
 private:

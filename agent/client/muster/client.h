@@ -321,6 +321,10 @@ struct Change {
 // Reports that the changes numbered `from` to `to` were requested but are no longer retained.
 // Rebuild any state that you derive from changes. `to` is nullopt if the agent has started a new
 // journal, in which case the number of missed changes is unknown.
+//
+// If `to` is less than `from`, the agent cannot store new changes, as on a full disk. Read the
+// current state. Such a gap is repeated as more changes occur, and they follow once they are
+// stored.
 struct Gap {
     std::uint64_t from = 0;
     std::optional<std::uint64_t> to;

@@ -83,8 +83,15 @@ Result<hooks::Caller> fetch_caller(Client& client) {
     return caller;
 }
 
-Result<history::MemberSnapshot> fetch_member_snapshot(Client& client) {
+Result<history::MemberSnapshot> fetch_live_snapshot(Client& client) {
     const Result<api::MembersReply> members = client.members();
+    if (!members)
+        return members.error();
+    return snapshot_of(*members);
+}
+
+Result<history::MemberSnapshot> fetch_member_snapshot(Client& client) {
+    const Result<history::MemberSnapshot> members = fetch_live_snapshot(client);
     if (!members)
         return members.error();
     // A restarted agent records no join for a member that was alive before, so add those that it
@@ -95,7 +102,7 @@ Result<history::MemberSnapshot> fetch_member_snapshot(Client& client) {
     const auto recorded = client.exchange(commands::members_at, {.seq = page->reply.newest});
     if (!recorded)
         return recorded.error();
-    return history::with_recorded_members(snapshot_of(*members), snapshot_of(recorded->reply));
+    return history::with_recorded_members(*members, snapshot_of(recorded->reply));
 }
 
 }  // namespace muster::cli

@@ -10,5 +10,7 @@ namespace muster::cli {
 
 Result<hooks::Caller> fetch_caller(Client& client);
 Result<history::MemberSnapshot> fetch_member_snapshot(Client& client);
+// The same, without the members that only the journal still has as alive.
+Result<history::MemberSnapshot> fetch_live_snapshot(Client& client);
 
 }  // namespace muster::cli

@@ -154,7 +154,7 @@ private:
     Result<void> handle(Client& client, const api::WatchRecord& record);
     Result<void> handle_change(Client& client, const history::ChangeRecord& change);
     Result<void> handle_gap(Client& client, std::uint64_t from, std::optional<std::uint64_t> to);
-    Result<void> deliver(Client& client, history::Change change);
+    Result<void> deliver(Client& client, history::Change change, bool is_delay = false);
 
     void finish_leadership(Client& client, const api::WatchRecord& unhandled);
     Result<std::optional<api::Value>> next_record(Client& client);
@@ -178,13 +178,14 @@ private:
     Random random_{random_seed()};
 
     api::ReconnectingClient link_{context_.target(), backoff};
-    api::WatchCursor position_;    // at the first unhandled change
-    api::WatchCursor pending_;     // the position once the current record has been handled
-    bool has_saved_ = false;       // this process has written the cursor
-    bool dirty_ = false;           // the cursor is behind position_
-    bool interrupted_ = false;     // a lost connection was reported, but no resumption yet
-    bool started_ = false;         // the agent has accepted a watch
-    bool must_reconnect_ = false;  // the current watch started at the wrong position
+    api::WatchCursor position_;       // at the first unhandled change
+    api::WatchCursor pending_;        // the position once the current record has been handled
+    bool has_saved_ = false;          // this process has written the cursor
+    bool dirty_ = false;              // the cursor is behind position_
+    bool interrupted_ = false;        // a lost connection was reported, but no resumption yet
+    bool started_ = false;            // the agent has accepted a watch
+    bool must_reconnect_ = false;     // the current watch started at the wrong position
+    std::uint64_t delayed_from_ = 0;  // the first change of the last delay that was reported
     std::optional<ExitStatus> exit_;
 };
 
@@ -408,11 +409,18 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
         print((context_.json() ? api::gap_json : gap_text)(from, to));
         return {};
     }
-    if (to) {
+    const bool is_delay = to && *to < from;
+    if (is_delay && std::exchange(delayed_from_, from) != from) {
+        context_.warn("changes " + std::to_string(from) +
+                      " and later are delayed: the agent cannot write its journal (see `muster "
+                      "doctor`)");
+    } else if (to && !is_delay) {
         context_.warn("changes " + std::to_string(from) + " to " + std::to_string(*to) +
                       " are no longer in the journal");
     }
-    if (!api::watched_events(options_.on)->wants_resync()) {
+    // What follows a delay is another one, or the delayed changes. Either replaces this resync.
+    const bool is_outdated = is_delay && (is_agent_gone_ || client.has_record());
+    if (is_outdated || !api::watched_events(options_.on)->wants_resync()) {
         advance();
         return {};
     }
@@ -422,11 +430,11 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
     gap.seq = *pending_.next - 1;
     gap.wall_ns = wall_now();
     gap.number = to ? *to - from + 1 : 0;
-    return deliver(client, std::move(gap));
+    return deliver(client, std::move(gap), is_delay);
 }
 
 // Runs the command for one change until it succeeds, is skipped, or the watch must exit.
-Result<void> Watcher::deliver(Client& client, history::Change change) {
+Result<void> Watcher::deliver(Client& client, history::Change change, bool is_delay) {
     if (history::only_announces_settings(change)) {
         advance();
         return {};
@@ -437,13 +445,20 @@ Result<void> Watcher::deliver(Client& client, history::Change change) {
     }
     hooks::Call call;
     if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap) {
-        Result<history::MemberSnapshot> members = fetch_member_snapshot(client);
+        // During a delay the journal's members are out of date. A watch on members can do without
+        // them, because it gets nothing until a restarted agent has looked for its peers.
+        const bool is_live = is_delay && api::watched_events(options_.on)->follows_members();
+        Result<history::MemberSnapshot> members =
+            is_live ? fetch_live_snapshot(client) : fetch_member_snapshot(client);
         if (!members)
             return members.error();
         call.members = *std::move(members);
     }
     call.changes = {std::move(change)};
     call.journal_id = pending_.journal;
+    // A delay has the number of an event that was handled, but must not look like its repetition.
+    if (is_delay)
+        call.journal_id += "-" + std::to_string(call.changes.back().wall_ns);
     unsigned failures = 0;
     while (!attempt(call, failures)) {
         if (exit_ || command_->stop_requested())
@@ -574,6 +589,9 @@ void add_watch_command(CommandTable& table) {
          "the gap's `to` is null and $MUSTER_LOST is 0. The events of the new journal "
          "follow. CMD gets a resync only if --on selects gap, start, member-join, member-update or "
          "ring-changed.\n\n"
+         "While the agent cannot write its journal, events are delayed. The watch reports that "
+         "as a gap whose `to` is less than `from`, with $MUSTER_LOST 0. The events follow "
+         "once they are stored.\n\n"
          R"(JSON of a gap: {"gap": {"from":7, "to":12}})"});
 }
 

@@ -86,6 +86,7 @@ public:
     std::vector<FakeMember> table;
     std::uint64_t view_index = 1;
     std::optional<std::uint64_t> start_of_pause;
+    std::uint64_t held_back_changes = 0;
     bool records_leader = false;
     std::optional<history::Change> unfenced_leader;
     Stats sections;
@@ -218,6 +219,11 @@ public:
                     std::function<void(const Result<history::PastSnapshot>&)> done) override;
     history::LiveStatus live(const Bytes& member) const override;
     std::optional<std::uint64_t> paused_at() const override { return start_of_pause; }
+    bool holds_back(const hooks::EventSet&, std::uint64_t& examined) const override {
+        const bool has_new = examined < held_back_changes;
+        examined = held_back_changes;
+        return has_new;
+    }
     std::optional<history::Change> request_unfenced_leader() override {
         records_leader = true;
         return unfenced_leader;

@@ -142,6 +142,21 @@ TEST_CASE("RpcSession: a watch of service events awaits the member updates that 
     CHECK_FALSE(fixture.conn.session->awaits(change));
 }
 
+TEST_CASE("watch: reports changes that the disk holds back, and later sends each once") {
+    WatchFixture fixture;
+    fixture.fake_journal.newest = 2;
+    fixture.backend.held_back_changes = 1;
+    CHECK(fixture.watch({.from = 2, .limit = 3}) == Summaries{"j1 from 2", "2", "gap 3-2"});
+    fixture.write(2);  // a failed retry
+    CHECK(fixture.take_output().empty());
+    fixture.backend.held_back_changes = 2;
+    fixture.write(2);
+    CHECK(fixture.take_output() == Summaries{"gap 3-2"});
+    fixture.backend.held_back_changes = 0;
+    fixture.write(4);
+    CHECK(fixture.take_output() == Summaries{"3", "4", "done, next 5"});
+}
+
 TEST_CASE("watch: sends stored changes from the given number, then new ones") {
     WatchFixture fixture;
     fixture.fake_journal.newest = 5;

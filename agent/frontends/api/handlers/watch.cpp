@@ -2,6 +2,10 @@
 // reads the next page of the journal when the client has room for it. If retention overtakes a slow
 // client, the client is told which changes it missed.
 //
+// While the journal cannot be written, a watch that has sent all stored changes sends an empty gap
+// when a change for it is held back. Its client then reads the current state, as after any gap. The
+// position stays, so the changes themselves follow once they are stored.
+//
 // A new watch on `unfenced-leader` first gets the current leader. Recording that event again would
 // run every other hook and watch, so it is only sent, with the number of the preceding change.
 #include "agent/frontends/api/protocol/watch.h"
@@ -33,6 +37,7 @@ public:
         std::uint64_t next = 1;       // the next change to examine
         std::uint64_t remaining = 0;  // changes until it ends; 0 for no limit
         std::uint64_t reported = 1;   // the position that the client knows
+        std::uint64_t examined = 0;   // for HistoryBackend::holds_back()
         bool reading = false;
         std::optional<history::Change> current_leader = {};  // until it has been sent
     };
@@ -119,8 +124,12 @@ void Watches::read_page(const std::shared_ptr<Watch>& watch) {
         if (!send_change(*watch, *leader))
             return;
     }
-    if (watch->next > newest_)
+    if (watch->next > newest_) {
+        if (reader_->backend().holds_back(watch->events, watch->examined))
+            send(*watch, {.gap = WatchRecord::Gap{watch->next, watch->next - 1}}, watch->next);
         return;
+    }
+    watch->examined = 0;  // the page is older than any state that the client read after a gap
     watch->reading = true;
     history::Query query;
     query.from = watch->next;

@@ -40,12 +40,14 @@ struct WatchReply {
 
 // One of the records that follow the reply. It has a change, a gap, or the watch's position.
 struct WatchRecord {
-    // Changes that were requested but are no longer retained.
+    // Changes that were requested but are no longer retained, unless is_delay().
     struct Gap {
         std::uint64_t from = 0;
         std::uint64_t to = 0;
 
         Fields fields() { return {{"From", from}, {"To", to}}; }
+        // Returns true if nothing is lost, but the changes from `from` on cannot be stored yet.
+        bool is_delay() const { return to < from; }
     };
     std::optional<history::ChangeRecord> change = {};
     std::optional<Gap> gap = {};
