@@ -75,6 +75,7 @@ add_library(muster_cli STATIC
     line_reader.cpp
     member_option.cpp
     member_patterns.cpp
+    member_versions.cpp
     stopped_hosts.cpp
     table.cpp)
 target_link_libraries(muster_cli

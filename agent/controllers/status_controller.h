@@ -22,6 +22,7 @@
 #include "agent/runtime/shutdown.h"
 #include "agent/storage/store/loss_log.h"
 #include "agent/storage/store/snapshotter.h"
+#include "swim/base/build_commit.h"
 
 namespace muster {
 
@@ -63,6 +64,7 @@ public:
         return agent_.loop.clock().stable_wall(at);
     }
     api::Stats stats() const override;
+    api::VersionReply version() const override { return {agent_.version, build_commit()}; }
     std::vector<std::string> warnings() const override;
     std::vector<api::Finding> findings(api::Audience audience) const override;
     std::vector<std::string> notes(api::Audience audience) const override;

@@ -16,6 +16,7 @@
 #include "agent/platform/os/service_paths.h"
 #include "cli/commands/hosts/admin.h"
 #include "cli/member_option.h"
+#include "cli/member_versions.h"
 #include "cli/table.h"
 #include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
@@ -115,11 +116,13 @@ struct ClusterFindings {
     std::vector<MemberFindings> members = {};
     std::vector<api::AbsentHost> absent = {};
     std::vector<Bytes> old_voters = {};  // see api::may_be_old_voter(); only for the text
+    format::TextMap versions = {};       // see differing_versions()
 
     api::Fields fields() {
         return {{"Findings", "findings", findings},
                 {"Members", "members", members},
-                {"Absent", "absent", absent, api::Field::JsonOmitIfEmpty}};
+                {"Absent", "absent", absent, api::Field::JsonOmitIfEmpty},
+                {"Versions", "versions", versions, api::Field::JsonOmitIfEmpty}};
     }
     bool is_healthy() const {
         return findings.empty() &&
@@ -150,6 +153,17 @@ std::string absent_note(const ClusterFindings& all) {
            old_voter_warning(others, all);
 }
 
+std::string versions_note(const format::TextMap& versions) {
+    std::map<Bytes, std::vector<Bytes>> members;
+    for (const auto& [member, version] : versions)
+        members[version].push_back(member);
+    std::vector<std::string> parts;
+    parts.reserve(members.size());
+    for (const auto& [version, names] : members)
+        parts.push_back(printable(version) + " on " + name_list(names));
+    return "note: the members run different versions: " + format::join(parts, "; ") + "\n";
+}
+
 // Prints each note once, with the members that have it.
 std::string cluster_notes_text(const ClusterFindings& all) {
     std::map<std::string, std::vector<Bytes>> members;
@@ -157,6 +171,8 @@ std::string cluster_notes_text(const ClusterFindings& all) {
         for (const std::string& note : each.notes)
             members[note].push_back(each.member);
     std::string text = all.absent.empty() ? "" : "note: " + printable(absent_note(all)) + "\n";
+    if (!all.versions.empty())
+        text += versions_note(all.versions);
     for (const auto& [note, names] : members)
         text += "note from " + printable(name_list(names)) + ": " + printable(note) + "\n";
     return text;
@@ -288,6 +304,7 @@ Result<ClusterFindings> collect_findings(const Context& context) {
         return forwarded.error();
     ClusterFindings all;
     std::vector<api::AbsentHost> absent;
+    std::vector<Bytes> answering;
     for (const api::ForwardedReply& each : forwarded->replies) {
         const Result<api::DoctorReply> reply = each.as<api::DoctorReply>();
         all.members.push_back(
@@ -295,6 +312,7 @@ Result<ClusterFindings> collect_findings(const Context& context) {
                   : MemberFindings{each.member, false, reply.error().text});
         if (!reply)
             continue;
+        answering.push_back(each.member);
         // One merged list replaces each member's note about absent hosts.
         absent.insert(absent.end(), reply->absent.begin(), reply->absent.end());
         std::erase_if(all.members.back().notes, [](const std::string& note) {
@@ -303,6 +321,7 @@ Result<ClusterFindings> collect_findings(const Context& context) {
         if (reply->searching)
             all.members.back().findings.push_back(api::searching_finding());
     }
+    all.versions = differing_versions(context, std::move(answering));
     add_absent_hosts(absent, all);
     add_old_voters(context, all);
     add_ring_findings(context, all.findings);
@@ -379,6 +398,7 @@ void add_doctor_command(CommandTable& table) {
          R"("notes":["..."]}. --all has the notes in )"
          R"("members":[{"member":"n2", "answered":true, "error":null, "findings":[...], )"
          R"("notes":[...]}], and adds "absent":[{"name":"n3", "status":"failed", "since":"..."}]. )"
+         R"(While the members run different versions, it also adds "versions": {"n2":"..."}. )"
          "The keys notes and absent are omitted if they would be empty."});
 }
 

@@ -6,6 +6,7 @@
 #include "cli/commands/hosts/admin.h"
 #include "cli/commands/hosts/enrol.h"
 #include "cli/commands/hosts/evict.h"
+#include "cli/member_versions.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -30,11 +31,18 @@ const char* host_note(const api::HostInfo& host) {
     return host.status.empty() ? "invited, but not a member" : "no answer";
 }
 
-std::string hosts_text(const api::HostsReply& reply) {
-    std::vector<Row> rows{{"NAME", "STATUS", "LIST", "KEY", "NOTE"}};
+std::string hosts_text(const api::HostsReply& reply, const format::TextMap& versions = {}) {
+    std::vector<Row> rows{{"NAME", "STATUS", "LIST", "KEY"}};
+    if (!versions.empty())
+        rows.front().emplace_back("VERSION");
+    rows.front().emplace_back("NOTE");
     for (const api::HostInfo& host : reply.hosts) {
         rows.push_back({format::printable(host.name), host.status.empty() ? "-" : host.status,
                         format::printable(host.state.text), host.key.empty() ? "-" : host.key});
+        if (const auto version = versions.find(host.name); !versions.empty()) {
+            rows.back().push_back(version != versions.end() ? format::printable(version->second)
+                                                            : "-");
+        }
         if (*host_note(host) != '\0')
             rows.back().emplace_back(host_note(host));
     }
@@ -75,9 +83,33 @@ std::string host_keys_json(const api::HostsReply& reply) {
     });
 }
 
+struct HostTable {
+    api::HostsReply reply = {};
+    format::TextMap versions = {};  // see differing_versions()
+
+    api::Fields fields() {
+        api::Fields all = reply.fields();
+        all.emplace_back("Versions", "versions", versions, api::Field::JsonOmitIfEmpty);
+        return all;
+    }
+};
+
 struct ListHosts final : MusterdCommand {
     ExitStatus run_with(const Context& context, Client& client) override {
-        return context.show(request_hosts(client, {.refresh = true, .wait = true}), hosts_text);
+        const auto reply = request_hosts(client, {.refresh = true, .wait = true});
+        if (!reply)
+            return context.fail(reply.error());
+        // A listed host that has just not answered would only delay the table.
+        std::vector<Bytes> reachable;
+        for (const api::HostInfo& host : reply->hosts) {
+            if (host.status == to_string(api::MemberStatus::Alive) &&
+                (host.answered || !host.is_listed())) {
+                reachable.push_back(host.name);
+            }
+        }
+        const HostTable table{*reply, differing_versions(context, std::move(reachable))};
+        return context.print(context.json() ? api::to_json(table)
+                                            : hosts_text(table.reply, table.versions));
     }
 };
 
@@ -214,9 +246,11 @@ void add_host_commands(CommandTable& table) {
          "conflict after two separate evictions, and unknown if the host has not answered. A "
          "member that was never invited is unlisted, and one that is being removed is evicted. KEY "
          "is the fingerprint of the gossip key. LIST and KEY show a host's last answer, which may "
-         "be old.\n\n"
+         "be old. While the hosts run different versions of musterd, the column VERSION shows "
+         "them.\n\n"
          R"(JSON: {"enrolled":true, "self":"n1", "key":"1a2b3c4d", "key_changes":0, "hosts":[)"
-         R"({"name":"n1", "state":"current", "status":"alive", "key":"1a2b3c4d", "answered":true}]})"});
+         R"({"name":"n1", "state":"current", "status":"alive", "key":"1a2b3c4d", "answered":true}]}. )"
+         R"(While the versions differ, it adds "versions": {"n1":"..."}.)"});
     add_evict_command(table);
 }
 

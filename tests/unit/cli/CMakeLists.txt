@@ -18,6 +18,7 @@ muster_test(cli_tests
     keys_test.cpp
     leader_test.cpp
     locks_test.cpp
+    member_versions_test.cpp
     members_test.cpp
     messaging_test.cpp
     outcomes_test.cpp

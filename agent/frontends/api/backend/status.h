@@ -28,6 +28,7 @@ public:
     virtual std::int64_t wall_time(TimePoint at) const = 0;
 
     virtual Stats stats() const = 0;
+    virtual VersionReply version() const { return {}; }
     // Returns the warnings of `muster info`, one sentence each.
     virtual std::vector<std::string> warnings() const = 0;
     // Returns the findings of `muster doctor`.

@@ -47,6 +47,10 @@ void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
         stats, backend.status.warnings(), backend.members.index(), call.caller().encoding())));
 }
 
+void report_version(Backend& backend, NoBody, const Call<VersionReply>& call) {
+    call.reply(backend.status.version());
+}
+
 std::vector<Bytes> possible_old_voters(const Backend& backend,
                                        const std::vector<AbsentHost>& absent) {
     const election::LeaderStatus leadership = backend.leader.leader();
@@ -132,6 +136,7 @@ void add_status_handlers(Router& router, Backend& backend) {
             return encode_stats({}, {}, backend.members.index(), encoding);
         };
     router.add(commands::doctor, report_findings, backend);
+    router.add(commands::version, report_version, backend);
     router.add(commands::config, report_config, backend);
     router.add(commands::reload, reload_config, backend);
 }

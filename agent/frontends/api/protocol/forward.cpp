@@ -6,17 +6,12 @@ namespace {
 
 constexpr std::pair<std::string_view, RemoteAccess> forwardable_commands[] = {
     {"kv-status", RemoteAccess::None},  // it shows no more than gossip does
-    {"doctor", RemoteAccess::Read},
-    {"drain-status", RemoteAccess::Read},
-    {"services", RemoteAccess::Read},
-    {"leader", RemoteAccess::Read},
-    {"drain", RemoteAccess::Change},
-    {"service-drain", RemoteAccess::Change},
-    {"service-tags", RemoteAccess::Change},
-    {"leader-resign", RemoteAccess::Change},
-    {"leader-transfer", RemoteAccess::Change},
-    {"voters-change", RemoteAccess::Change},
-    {"voters-annex", RemoteAccess::Change}};
+    {"doctor", RemoteAccess::Read},          {"drain-status", RemoteAccess::Read},
+    {"services", RemoteAccess::Read},        {"leader", RemoteAccess::Read},
+    {"version", RemoteAccess::Read},         {"drain", RemoteAccess::Change},
+    {"service-drain", RemoteAccess::Change}, {"service-tags", RemoteAccess::Change},
+    {"leader-resign", RemoteAccess::Change}, {"leader-transfer", RemoteAccess::Change},
+    {"voters-change", RemoteAccess::Change}, {"voters-annex", RemoteAccess::Change}};
 
 }  // namespace
 
@@ -27,7 +22,7 @@ Result<RemoteAccess> remote_access_for(std::string_view command) {
             return access;
         known.append(known.empty() ? "" : ", ").append(name);
     }
-    return Error{"only these commands can be forwarded: " + known};
+    return Error{std::string(not_forwardable_prefix) + known};
 }
 
 Result<void> ForwardRequest::validate() const {

@@ -17,6 +17,9 @@ inline const char* to_string(RemoteAccess access) {
     return enum_name(access, {"none", "read", "change"});
 }
 
+// An older member refuses a newer command with this error, so it must not change.
+inline constexpr std::string_view not_forwardable_prefix = "only these commands can be forwarded: ";
+
 // Returns the level that a forwarded command needs, or an error if it cannot be forwarded.
 Result<RemoteAccess> remote_access_for(std::string_view command);
 

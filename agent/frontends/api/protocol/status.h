@@ -93,6 +93,13 @@ struct DoctorReply {
 // Returns the notes that users see: `notes`, after one about `searching`.
 std::vector<std::string> shown_notes(const DoctorReply& reply);
 
+struct VersionReply {
+    Bytes version = {};
+    Bytes commit = {};  // empty if the build does not know it
+
+    Fields fields() { return {{"Version", version}, {"Commit", commit}}; }
+};
+
 // The effective value of one option and its origin, as text for the operator.
 struct ConfigEntry {
     std::string key = {};     // "bind", "swim.probe_interval", "tag.role", "hook.page"
@@ -137,6 +144,7 @@ struct ReloadReply {
 namespace commands {
 inline constexpr Command<NoBody, StatsReply> stats{"stats", Read, Serf | WaitsForIndex};
 inline constexpr Command<NoBody, DoctorReply> doctor{"doctor", Read};
+inline constexpr Command<NoBody, VersionReply> version{"version", Read};
 inline constexpr Command<NoBody, ConfigReply> config{"config", Read};
 inline constexpr Command<NoBody, ReloadReply> reload{"reload", Write};
 }  // namespace commands
