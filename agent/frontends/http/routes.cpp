@@ -136,6 +136,7 @@ void Routes::on_watched(const history::ChangeRecord& change) {
 // Starts a watch for all future changes, which fills the change buffer.
 void Routes::start_watch() {
     watching_ = true;
+    is_delayed_ = false;
     unfenced_leader_.reset();
     constexpr Duration retry_interval = std::chrono::seconds(5);
     retry_watch_at_ = clock_.now() + retry_interval;
@@ -165,7 +166,10 @@ void Routes::start_watch() {
                 watching_ = false;  // tick() restarts the watch
                 return;
             }
-            if (watched->gap) {
+            is_delayed_ = watched->gap && watched->gap->is_delay();
+            if (is_delayed_) {
+                ++delays_;
+            } else if (watched->gap) {
                 change_buffer_.clear();
                 next_change_ = watched->gap->to + 1;
             } else if (watched->change) {

@@ -111,6 +111,8 @@ public:
     bool is_watch_starting() const { return watch_starting_; }
     // Returns where a new stream begins while it has to wait (see api::WatchReply::paused).
     std::optional<std::uint64_t> paused_at() const { return paused_at_; }
+    // Returns a number that identifies the watch's last record if that is a delay, or else 0.
+    std::uint64_t delay() const { return is_delayed_ ? delays_ : 0; }
     const ChangeBuffer& change_buffer() const { return change_buffer_; }
     // Returns the journal's ID, or an empty string if it is not known yet.
     const Bytes& journal() const { return journal_; }
@@ -282,6 +284,8 @@ private:
     bool watch_needed_ = false;
     bool watch_starting_ = false;
     std::optional<std::uint64_t> paused_at_;
+    std::uint64_t delays_ = 0;
+    bool is_delayed_ = false;
     bool watches_leader_ = false;
     bool watching_ = false;
     TimePoint retry_watch_at_{};

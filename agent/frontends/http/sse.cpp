@@ -39,6 +39,7 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
     bool catching_up = false;  // a journal read is in flight
     bool has_sent_id = false;
     bool needs_leader = false;  // the stream is new, and has had no `unfenced-leader` yet
+    std::uint64_t delay = 0;    // the last Routes::delay() that was reported
     TimePoint sent_at{};
     TimePoint retry_at = never;  // set after a failed journal read
     SseStreams* owner = nullptr;
@@ -173,6 +174,10 @@ void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
             break;
         stream->append_change(*change, text);
         ++stream->next;
+    }
+    if (routes_.delay() > stream->delay && stream->next >= routes_.next_change()) {
+        stream->delay = routes_.delay();
+        text += gap_record(stream->next, stream->next - 1);
     }
     if (!stream->has_sent_id)
         stream->append_position(text);

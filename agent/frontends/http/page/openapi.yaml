@@ -717,7 +717,7 @@ components:
           required: [from, to]
           properties:
             from: {type: integer}
-            to: {type: integer, nullable: true, description: "Null if the journal was replaced"}
+            to: {type: integer, nullable: true, description: "Null if the journal was replaced. Less than `from` if nothing is lost, but new changes are delayed until the agent can store them."}
     History:
       type: object
       required: [oldest, newest, next, more, changes]
