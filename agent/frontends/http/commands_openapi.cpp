@@ -99,6 +99,8 @@ const char* permission_text(api::Permission permission) {
         return "all";
     if (permission == api::Permission::App)
         return "change, or a user in app_users";
+    if (permission == api::Permission::WriteKeys)
+        return "change, or a user in app_users for a key within app_prefixes";
     return permission == api::Permission::TakeLocks ? "change, or a lock user" : "change";
 }
 
