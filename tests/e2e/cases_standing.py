@@ -10,6 +10,7 @@ from harness.agents import run_in
 from harness.background import Background
 from harness.cases import case
 from harness.enrolment import data_of, form_enrolled, succeeds
+from harness.journal import history
 from harness.recorder import hook
 from harness.services import provide, report, states, wait_for_states
 from harness.waiting import check, check_equal, holds_for, wait_until
@@ -75,7 +76,10 @@ def a_joined_host_returns_after_a_stop_but_not_after_a_leave(run):
 def a_new_container_keeps_the_results_of_checks_only_after_a_planned_restart(run):
     agent = run.cluster().add("muster", data=True, config=provide("web", 80, check="ttl", ttl="1h")).start()
     instance = f"web@{agent.name}"
-    for stop, state in ((signal.SIGUSR1, "healthy"), (signal.SIGKILL, "down"), (signal.SIGTERM, "down")):
+    stops = (signal.SIGUSR1, "healthy"), (signal.SIGKILL, "down"), (signal.SIGTERM, "down")
+    for starts, (stop, state) in enumerate(stops, 1):
+        # A run that is killed before it has recorded its start leaves the planned restart in force.
+        wait_until(lambda: [row["event"] for row in history(agent)].count("start") == starts, 20, "the recorded start")
         report(agent, "web", True)
         wait_for_states(agent, {instance: "healthy"})
         agent.terminate(stop)
