@@ -19,7 +19,7 @@ SOCKET = "musterd-runner.socket"
 NGINX = """[Service]
 Type=forking
 ExecStart=/usr/local/sbin/nginx -e stderr -c /root/nginx.conf
-ExecReload=kill -HUP $MAINPID
+ExecReload=sh -c "kill -HUP $MAINPID"
 """
 CASES = []
 
@@ -57,6 +57,10 @@ def status(host, name="h"):
     """Returns the hook's status, which is empty while the agent is down."""
     output = host.run("muster", "hooks", "status", name, "--json", check=False)
     return json.loads(output) if output.startswith("{") else {}
+
+
+def kill(host, unit):
+    host.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", unit)
 
 
 def expect_one_run(host):
@@ -161,7 +165,7 @@ def killed(host):
                f"echo end >>{LOG}")
     host.run("muster", "event", "go")
     wait_until("the hook runs", lambda: runs(host))
-    host.run("kill", "-KILL", host.show("musterd", "MainPID"))
+    kill(host, "musterd")
     wait_until("the agent is back", lambda: host.show("musterd", "NRestarts") != "0" and status(host).get("running"))
     host.write("/root/gate", "")
     expect_one_run(host)
@@ -171,7 +175,7 @@ def killed(host):
     host.run("rm", LOG, "/root/pid")
     host.run("muster", "event", "go")
     pid = wait_until("the hook runs", lambda: host.path("/root/pid").exists() and host.path("/root/pid").read_text())
-    host.run("kill", "-KILL", host.show(*runners(host), "MainPID"))
+    kill(host, *runners(host))
     wait_until("the retry", lambda: runs(host) == ["begin", "begin"])
     check(host.status("test", "-e", f"/proc/{pid.strip()}") != 0, "the first run is still there")
     host.write("/root/gate", "")
@@ -187,7 +191,8 @@ def power_off(host):
         wait_until("the power-off", lambda: host.nspawn.poll() is not None, TIMEOUT)
         found = runs(host)
         boot_again(host)
-        check(found == expected, f"before the next boot, the hook has run for {found}")
+        check(found == expected, f"before the next boot, the hook has run for {found}\n"
+              + host.run("journalctl", "--boot=-1", "--lines=40", "--unit=musterd*", check=False))
 
 
 @case("the manual's reboot hook reboots the host once")
