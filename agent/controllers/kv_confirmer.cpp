@@ -14,15 +14,23 @@ namespace {
 constexpr Duration first_confirm_pause = std::chrono::milliseconds(20);
 constexpr Duration max_confirm_pause = std::chrono::seconds(1);
 constexpr Duration max_confirm_timeout = std::chrono::milliseconds(9500);  // for an answer
+constexpr std::size_t max_open_questions = 32;  // for one write
 
 }  // namespace
 
 struct KvConfirmer::Wait {
+    struct Peer {
+        TimePoint due = {};  // of the next question; `never` while one is open
+        Duration pause = first_confirm_pause;
+        std::string reason = {};  // why it has not confirmed the write
+    };
+
     Write write;
     TimePoint deadline;
-    Duration pause = first_confirm_pause;
     std::set<Bytes> confirmed = {};
-    format::TextMap reasons = {};  // why a member has not confirmed the write
+    std::map<Bytes, Peer> peers = {};
+    std::size_t open_questions = 0;
+    bool has_ended = false;
 
     Error error() const {
         const std::vector<Bytes>& missing = write.reply.missing;
@@ -30,11 +38,13 @@ struct KvConfirmer::Wait {
             return {write.reply.superseded ? api::kv_superseded_error : ""};
         std::string text = "the change is stored on this host, but is not confirmed by " +
                            format::join(missing, ", ", format::printable);
-        if (const auto reason = reasons.find(missing.front()); reason != reasons.end())
-            text += " (" + reason->first + ": " + reason->second + ")";
+        const auto peer = peers.find(missing.front());
+        if (peer != peers.end() && !peer->second.reason.empty())
+            text += " (" + peer->first + ": " + peer->second.reason + ")";
         return {std::move(text)};
     }
     void finish() {
+        has_ended = true;
         write.reply.confirmed.assign(confirmed.begin(), confirmed.end());
         write.done(write.reply, error());
     }
@@ -44,12 +54,12 @@ void KvConfirmer::confirm(Write write) {
     const TimePoint deadline = loop_.now() + write.wait;
     const auto wait = std::make_shared<Wait>(Wait{std::move(write), deadline});
     wait->confirmed.insert(driver_.node().name());
-    ask(wait);
+    advance(wait);
 }
 
 void KvConfirmer::tick(TimePoint now) {
     while (now >= next_deadline())
-        ask(paused_.extract(paused_.begin()).mapped());
+        advance(paused_.extract(paused_.begin()).mapped());
 }
 
 void KvConfirmer::list_members(Wait& wait) const {
@@ -68,38 +78,53 @@ void KvConfirmer::list_members(Wait& wait) const {
     std::ranges::sort(reply.failed);
 }
 
-void KvConfirmer::ask(const std::shared_ptr<Wait>& wait) {
+void KvConfirmer::advance(const std::shared_ptr<Wait>& wait) {
+    if (wait->has_ended)
+        return;
     list_members(*wait);
-    const Write& write = wait->write;
-    if (write.reply.missing.empty() || write.client.expired())
-        return wait->finish();
-    std::vector<Bytes> members = write.reply.missing;
-    members.resize(std::min(members.size(), api::max_forward_members));
-    const Duration timeout = std::clamp<Duration>(wait->deadline - loop_.now(),
-                                                  api::kv_wait_overrun, max_confirm_timeout);
-    remote_.forward(api::ForwardRequest::of(members, api::commands::kv_status,
-                                            {write.key, write.reply.stamp}, timeout),
-                    [this, wait](const api::ForwardReply& answers) { on_answers(wait, answers); });
+    if (!wait->write.client.expired())
+        ask_due(wait);
+    const bool is_over = loop_.now() >= wait->deadline && wait->open_questions == 0;
+    if (wait->write.reply.missing.empty() || wait->write.client.expired() || is_over)
+        wait->finish();
 }
 
-void KvConfirmer::on_answers(const std::shared_ptr<Wait>& wait, const api::ForwardReply& answers) {
-    for (const api::ForwardedReply& answer : answers.replies) {
-        const Result<api::KvStatusReply> status = answer.as<api::KvStatusReply>();
-        if (status && status->state != api::KvState::Missing) {
-            wait->confirmed.insert(answer.member);
-        } else {
-            wait->reasons[answer.member] =
-                status ? "it has not stored it yet" : status.error().text;
-        }
-        if (status && status->state == api::KvState::Superseded)
-            wait->write.reply.superseded = true;
+// Each member gets a request of its own, so that a silent member delays no other.
+void KvConfirmer::ask_due(const std::shared_ptr<Wait>& wait) {
+    const Write& write = wait->write;
+    const Duration timeout = std::clamp<Duration>(wait->deadline - loop_.now(),
+                                                  api::kv_wait_overrun, max_confirm_timeout);
+    for (const Bytes& member : write.reply.missing) {
+        if (wait->open_questions == max_open_questions)
+            return;
+        Wait::Peer& peer = wait->peers[member];
+        if (loop_.now() < peer.due)
+            continue;
+        peer.due = never;
+        ++wait->open_questions;
+        remote_.forward(
+            api::ForwardRequest::of({member}, api::commands::kv_status,
+                                    {write.key, write.reply.stamp}, timeout),
+            [this, wait](const api::ForwardReply& each) { on_answer(wait, each.replies.front()); });
     }
-    list_members(*wait);
-    const TimePoint now = loop_.now();
-    if (wait->write.reply.missing.empty() || now >= wait->deadline)
-        return wait->finish();
-    paused_.emplace(std::min(now + wait->pause, wait->deadline), wait);
-    wait->pause = std::min(2 * wait->pause, max_confirm_pause);
+}
+
+void KvConfirmer::on_answer(const std::shared_ptr<Wait>& wait, const api::ForwardedReply& answer) {
+    --wait->open_questions;
+    const Result<api::KvStatusReply> status = answer.as<api::KvStatusReply>();
+    if (status && status->state != api::KvState::Missing) {
+        wait->confirmed.insert(answer.member);
+        wait->write.reply.superseded |= status->state == api::KvState::Superseded;
+    } else {
+        Wait::Peer& peer = wait->peers[answer.member];
+        peer.reason = status ? "it has not stored it yet" : status.error().text;
+        if (loop_.now() < wait->deadline) {
+            peer.due = std::min(loop_.now() + peer.pause, wait->deadline);
+            peer.pause = std::min(2 * peer.pause, max_confirm_pause);
+            paused_.emplace(peer.due, wait);
+        }
+    }
+    advance(wait);
 }
 
 }  // namespace muster

@@ -36,13 +36,16 @@ private:
 
     // Updates the lists of missing and failed members.
     void list_members(Wait& wait) const;
-    void ask(const std::shared_ptr<Wait>& wait);
-    void on_answers(const std::shared_ptr<Wait>& wait, const api::ForwardReply& answers);
+    // Asks the members that are due, or ends the wait.
+    void advance(const std::shared_ptr<Wait>& wait);
+    void ask_due(const std::shared_ptr<Wait>& wait);
+    void on_answer(const std::shared_ptr<Wait>& wait, const api::ForwardedReply& answer);
 
     EventLoop& loop_;
     const NodeDriver& driver_;
     api::RemoteBackend& remote_;
-    // By the time of their next round. Each belongs to a connection of the API, which limits them.
+    // By the time of a member's next question. Each wait belongs to a connection of the API, which
+    // limits them.
     std::multimap<TimePoint, std::shared_ptr<Wait>> paused_;
 };
 

@@ -69,6 +69,21 @@ def a_member_that_fails_ends_the_wait_for_it(run):
 
 
 @case(budget=90, needs="muster")
+def a_silent_member_hides_no_other_members_copy(run):
+    cluster = run.cluster()
+    config = "swim.suspicion_mult = 64\n"  # The paused member must not fail.
+    writer = with_socket(cluster.add("muster", data=True, config=config)).start()
+    healthy, silent = (cluster.add("muster", data=True, config=config).start(writer) for _ in range(2))
+    cluster.converge()
+    call(writer, "kv-put", Key="key", Value="old", Wait="30s")
+    silent.process.send_signal(signal.SIGSTOP)
+    reply = call(writer, "kv-put", status=409, Key="key", Value="new", Wait="6s")
+    silent.process.send_signal(signal.SIGCONT)
+    check_equal((reply["Confirmed"], reply["Missing"]), (sorted((writer.name, healthy.name)), [silent.name]),
+                "the copies")
+
+
+@case(budget=90, needs="muster")
 def a_write_that_another_has_overtaken_is_not_confirmed(run):
     writer, peer = pair(run, config="swim.suspicion_mult = 64\n")  # The paused peer must not fail.
     call(writer, "kv-put", Key="key", Value="old", Wait="30s")
