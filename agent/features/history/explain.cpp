@@ -94,8 +94,8 @@ public:
         }
         if (live_.is_evicted) {
             add_sentence(
-                "What to do: it was evicted, and cannot join. Stop its agent, or readmit it with "
-                "muster invite --readmit and muster enrol --force.");
+                "What to do: it was evicted, and cannot join. To admit it again, follow \"Readmit "
+                "a host\" in security.md.");
         } else {
             add_advice();
         }
@@ -436,8 +436,8 @@ private:
         }
         if (has_departed()) {
             return add_sentence(
-                "What to do: nothing. To bring it back, start its agent and join it to the "
-                "cluster.");
+                "What to do: nothing. To bring it back, start its agent. If it ran muster leave, "
+                "it may also need muster join.");
         }
         if (live_.state == MemberState::Suspect) {
             return add_sentence(

@@ -200,7 +200,7 @@ TEST_CASE("explain: describes a reaped member from its history") {
     CHECK(explanation->evidence.size() == 2);
     CHECK(has_sentence(
         *explanation,
-        "What to do: nothing. To bring it back, start its agent and join it to the cluster."));
+        "What to do: nothing. To bring it back, start its agent. If it ran muster leave, it may also need muster join."));
 }
 
 TEST_CASE("explain: a listed member has the same time as in the member list") {
@@ -276,7 +276,7 @@ TEST_CASE("explain: the advice depends on the member's state") {
     CHECK(last(is(MemberState::Suspect)) ==
           "What to do: wait. It will either refute the suspicion or be marked as failed.");
     CHECK(last(is(MemberState::Left)) ==
-          "What to do: nothing. To bring it back, start its agent and join it to the cluster.");
+          "What to do: nothing. To bring it back, start its agent. If it ran muster leave, it may also need muster join.");
     LiveStatus held = is(MemberState::Failed);
     held.held_until_ns = now + minute;
     CHECK(
