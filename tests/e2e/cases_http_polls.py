@@ -164,5 +164,6 @@ def a_query_over_http_returns_all_records_in_one_reply(run):
     check_equal((done["Type"], done["Responses"], done["Lost"], done["Unanswered"]), ("done", 2, 0, []), "the end")
     check_equal([each["Type"] for each in call(agent, "query", Name="unknown", Timeout="200ms")["Records"]], ["done"],
                 "a query without responses")
-    check("timeout must be" in call(agent, "query", 409, Name="load", Timeout="25h")["Error"], "a refused query")
+    check("timeout must be" in call(agent, "query", 400, Name="load", Timeout="25h")["Error"], "a refused query")
+    check("role" in call(agent, "query", 400, Name="load", FilterTags={"role": "("})["Error"], "a bad filter")
     check_equal(end(begin(agent, "query", json.dumps({"Name": "load", "Timeout": "soon"}))).status, 400, "a bad field")

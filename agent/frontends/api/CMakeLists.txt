@@ -8,6 +8,7 @@ add_library(muster_api_protocol STATIC
     protocol/local_services.cpp
     protocol/locks.cpp
     protocol/member_filter.cpp
+    protocol/query_check.cpp
     protocol/member_record.cpp
     protocol/members.cpp
     protocol/services.cpp

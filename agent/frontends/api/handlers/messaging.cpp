@@ -5,8 +5,7 @@
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/handlers/key_text.h"
 #include "agent/frontends/api/protocol/errors.h"
-#include "agent/frontends/api/protocol/member_filter.h"
-#include "agent/platform/format/duration.h"
+#include "agent/frontends/api/protocol/query_check.h"
 
 namespace muster::api {
 
@@ -84,23 +83,6 @@ void send_event(MessagingBackend& messaging, const EventRequest& request,
     messaging.user_event(
         request.name, request.payload, request.coalesce,
         call.then([call](const Result<cluster::LamportTime>& ltime) { reply_ltime(call, ltime); }));
-}
-
-Result<void> check_query(const QueryRequest& request, bool extended) {
-    if (request.name.starts_with("_serf_") &&
-        (request.name != "_serf_ping" || !request.payload.empty())) {
-        return Error{std::string(errors::internal_query)};
-    }
-    if (request.timeout < Duration::zero() || request.timeout > max_query_timeout) {
-        return Error{"a query's timeout must be from 0 to " +
-                     format::duration_to_string(max_query_timeout)};
-    }
-    // Serf sends a query with an invalid regex, to which no member responds.
-    if (!extended)
-        return {};
-    const Result<MemberFilter> filter =
-        MemberFilter::compile({.tags = request.filter_tags}, MemberFilter::Matching::Full);
-    return filter ? Result<void>() : filter.error();
 }
 
 void send_query(MessagingBackend& messaging, const QueryRequest& request,
