@@ -197,8 +197,8 @@ TEST_CASE("Agent: a backup has a setting that was just written") {
         f.agent->stop(0);
     };
     f.run([&] {
-        f.agent->backend().settings.put({"key", "value"}, {}, [&](const auto& written) {
-            CHECK(written);
+        f.agent->backend().settings.put({"key", "value"}, {}, [&](auto&, const Error& error) {
+            CHECK(error.text.empty());
             f.agent->backend().backups.backup({}, on_backup);
         });
     });

@@ -198,9 +198,9 @@ TEST_CASE("explain: describes a reaped member from its history") {
           "n3 is not in the member list. Its last recorded change was at 2026-01-31 03:11:07 UTC "
           "(60 s ago).");
     CHECK(explanation->evidence.size() == 2);
-    CHECK(has_sentence(
-        *explanation,
-        "What to do: nothing. To bring it back, start its agent. If it ran muster leave, it may also need muster join."));
+    CHECK(has_sentence(*explanation,
+                       "What to do: nothing. To bring it back, start its agent. If it ran muster "
+                       "leave, it may also need muster join."));
 }
 
 TEST_CASE("explain: a listed member has the same time as in the member list") {
@@ -276,7 +276,8 @@ TEST_CASE("explain: the advice depends on the member's state") {
     CHECK(last(is(MemberState::Suspect)) ==
           "What to do: wait. It will either refute the suspicion or be marked as failed.");
     CHECK(last(is(MemberState::Left)) ==
-          "What to do: nothing. To bring it back, start its agent. If it ran muster leave, it may also need muster join.");
+          "What to do: nothing. To bring it back, start its agent. If it ran muster leave, it may "
+          "also need muster join.");
     LiveStatus held = is(MemberState::Failed);
     held.held_until_ns = now + minute;
     CHECK(
