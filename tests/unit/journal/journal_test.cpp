@@ -322,6 +322,9 @@ TEST_CASE("Journal: reports a stalled write and fails history reads promptly") {
     CHECK(late->error().text == trouble);
     world.record(event("b"));
     world.journaling->flush(world.clock.now());
+    // The watches learn once that "b" is held back.
+    CHECK(world.journaling->next_deadline() == world.clock.now() + 1s);
+    world.pass(1s);
     CHECK(world.journaling->next_deadline() == never);
 
     world.await_write();

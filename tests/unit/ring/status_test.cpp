@@ -112,7 +112,7 @@ TEST_CASE("Ring status: a malformed response is rejected with the expected type"
         {"\x81\xa4Held\x01",
          "ring status message, field Held: expected an array, found the integer 1"},
         {"\x81\xa5Rings\xdf\x7f\xff\xff\xff",
-         "ring status message, field Rings: expected at most 16 entries, found 2147483647"},
+         "ring status message, field Rings: expected at most 17 entries, found 2147483647"},
         {"\x81\xa4Held\xdd\x7f\xff\xff\xff",
          "ring status message, field Held: expected at most 1024 entries, found 2147483647"},
         {"\x81\xa5Rings\x81\xa1r\x81\xa5InUse\xa1x",
