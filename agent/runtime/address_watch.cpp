@@ -23,7 +23,7 @@ void AddressWatch::on_notification() {
     net::discard_address_notifications(notifications_);
     looks_left_ = looks_per_address_change;
     next_look_ =
-        is_urgent_ ? TimePoint{} : std::min(next_look_, loop_.now() + address_look_interval);
+        is_urgent_() ? TimePoint{} : std::min(next_look_, loop_.now() + address_look_interval);
 }
 
 bool AddressWatch::take_due(TimePoint now) {

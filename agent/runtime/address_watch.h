@@ -5,6 +5,9 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
+#include <functional>
+#include <utility>
+
 #include "agent/platform/os/descriptor.h"
 #include "agent/runtime/event_loop.h"
 
@@ -12,12 +15,12 @@ namespace muster {
 
 class AddressWatch {
 public:
-    explicit AddressWatch(EventLoop& loop) : loop_(loop) {}
+    // While `is_urgent` returns true, the first look follows a notification without delay.
+    AddressWatch(EventLoop& loop, std::function<bool()> is_urgent)
+        : loop_(loop), is_urgent_(std::move(is_urgent)) {}
 
     // Subscribes to the kernel's notifications. Without them, no look is ever due.
     void start();
-    // While `is_urgent`, the first look follows a notification without delay.
-    void set_urgent(bool is_urgent) { is_urgent_ = is_urgent; }
     // Returns true if a look is due, and schedules the next one.
     bool take_due(TimePoint now);
     TimePoint next_deadline() const { return next_look_; }
@@ -26,10 +29,10 @@ private:
     void on_notification();
 
     EventLoop& loop_;
+    const std::function<bool()> is_urgent_;
     os::Descriptor notifications_;
     TimePoint next_look_ = never;
     unsigned looks_left_ = 0;
-    bool is_urgent_ = false;
 };
 
 }  // namespace muster

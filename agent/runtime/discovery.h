@@ -98,6 +98,9 @@ private:
     // Returns true if this agent knows no other member that has not left, or still waits for the
     // network. A change of its address then disturbs nobody.
     bool is_unknown_to_others() const;
+    // Returns true if every peer is suspected or has failed. They may list this agent as failed,
+    // and its first contact with one would bring it back at the address that it advertises then.
+    bool is_cut_off() const;
     bool may_change_address() const { return address_->is_automatic() || interface_; }
     void check_address(const std::optional<Endpoint>& answered_at = {});
     void check_interface();
@@ -124,7 +127,7 @@ private:
     TimePoint next_address_check_ = never;
     TimePoint network_wait_ends_{};
     TimePoint moved_at_ = TimePoint::min();
-    AddressWatch watch_{loop_};
+    AddressWatch watch_{loop_, [this] { return address_->is_awaited() || is_cut_off(); }};
     Endpoint last_answered_at_;
     TimePoint last_answer_check_;
     std::size_t pings_sent_ = 0;

@@ -41,6 +41,22 @@ def check_public_address_is_unknown(agents):
 
 
 @case(budget=90, needs="root")
+def a_host_that_is_cut_off_does_not_return_at_its_old_address(run):
+    world, cluster = run.closing(World(2)), run.cluster()
+    peer, mover = cluster.form("muster", "muster", hosts=world.hosts, bind="0.0.0.0", data=True)
+    host = world.hosts[1]
+    tunnel(host, "del")
+    wait_for_failure(mover, [peer])
+    wait_for_failure(peer, [mover])
+    mover.ip = host.ip = f"{world.network}.99"
+    tunnel(host, "add")
+    mover.cli("join", peer.ip)
+    cluster.converge()
+    wait_until(lambda: f"rejoined at {mover.ip}:" in peer.log(), 20, "the join")
+    check_equal(peer.log().count("rejoined at"), 1, "the number of joins")
+
+
+@case(budget=90, needs="root")
 def a_member_that_failed_without_an_address_returns_at_its_new_one(run):
     world = run.closing(World(3))
     cluster = run.cluster()
