@@ -181,7 +181,8 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
                      "removed the hook, or the leader may have it under another name",
                      remedy});
         } else {
-            out.notes.push_back("hook " + hook.name + " is missing on " + hosts + ": " + remedy);
+            std::string note = "hook " + hook.name + " is missing on " + hosts;
+            out.notes.push_back(note.append(": ").append(remedy));
         }
     }
 }

@@ -23,6 +23,7 @@ Result<api::LockReply> request_until_handled(const Context& context,
                                              const api::Command<Request, api::LockReply>& command,
                                              const Request& first, Duration wait,
                                              Clock::time_point start = Clock::now()) {
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): some requests change below
     Request request = first;
     api::ReconnectingClient link(context.target());
     RetryLog log(context);
