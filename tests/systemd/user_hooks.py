@@ -195,6 +195,23 @@ def power_off(host):
               + host.run("journalctl", "--boot=-1", "--lines=40", "--unit=musterd*", check=False))
 
 
+@case("a hook that reloads a unit during a power-off ends by itself, and a slow run is waited for",
+      config='[[provide]]\nname = "web"\nport = 80\ncheck = "none"\n')
+def reload_at_power_off(host):
+    install_nginx(host)
+    slow = f"echo begin >>{LOG}; while test -e /run/muster/muster.sock; do sleep 0.1; done; sleep 2; echo slow >>{LOG}"
+    load(host, f"systemctl reload nginx; echo reload >>{LOG}", on="service-down",
+         more=f'[[hook]]\nname = "slow"\non = "user"\nuser = "root"\nshell = "{slow}"\n')
+    host.run("muster", "event", "go")
+    wait_until("the slow hook runs", lambda: runs(host))
+    host.run("systemctl", "poweroff", "--no-block", check=False)
+    wait_until("the power-off", lambda: host.nspawn.poll() is not None, 90)
+    found = runs(host)
+    host.path(FILE).unlink()
+    boot_again(host)
+    check(sorted(found) == ["begin", "reload", "slow"], f"before the next boot, the hooks wrote {found}")
+
+
 @case("the manual's reboot hook reboots the host once")
 def reboot(host):
     host.write(FILE, block('name = "reboot"', "docs/hooks.md").replace("--on-active=10", "--on-active=1"))
