@@ -210,6 +210,7 @@ std::optional<cluster::Coordinate> FakeBackend::coordinate(const Bytes& member) 
 
 std::vector<cluster::NamedCoordinate> FakeBackend::coordinates() const {
     std::vector<cluster::NamedCoordinate> known;
+    known.reserve(member_coordinates.size());
     for (const auto& [member, coordinate] : member_coordinates)
         known.push_back({member, coordinate});
     return known;
