@@ -62,7 +62,7 @@ std::vector<std::string> exposed_file_warnings(const std::vector<std::string>& s
         const char* const advice =
             is_in(path, root_files)
                 ? "it has a hook with `user`, so it must stay root's: move the secret to another "
-                  "file, or set a variable that is no secret in the hook's command"
+                  "file, which the hook's command reads itself"
                 : "make the agent's user its owner, and give it the mode 0400";
         warnings.push_back(format::printable(path + " has a secret, and other users can read it (" +
                                              os::advice_for_root(path, advice) + ")"));

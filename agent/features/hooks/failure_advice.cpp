@@ -39,8 +39,9 @@ const char* failure_advice(BytesView output) {
     if (has_symptom(output, {"Read-only file system", "ermission denied", "not permitted",
                              "no new privileges", "Access denied", "authentication required"})) {
         return " (check the file's owner and mode; under musterd.service, a hook without `user` "
-               "runs as the user muster and can write only to /var/lib/muster: add ReadWritePaths= "
-               "with `systemctl edit musterd`, or see \"Run a command as root\" in hooks.md)";
+               "runs as the user muster and can write only to /var/lib/muster and /run/muster: add "
+               "ReadWritePaths= with `systemctl edit musterd`, or see \"Run a command as root\" in "
+               "hooks.md)";
     }
     if (reports_missing_path(output) || has_symptom(output, {"required file not found"}))
         return " (if that file exists, check it for CRLF line ends and for a wrong #! line)";

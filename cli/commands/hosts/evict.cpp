@@ -218,7 +218,7 @@ private:
                     shell_option("--member", change_.evicted) + "`.\n";
         } else {
             text += "  - If an agent still runs as " + name +
-                    ", stop it, or its hooks report all others as failed.\n";
+                    ", stop it. It exits by itself only once it reaches a member.\n";
         }
         return text + "  - Replace the other secrets that " + name +
                " could read, such as rpc_auth and consul_token.\n";
