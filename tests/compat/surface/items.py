@@ -26,7 +26,7 @@ BY_CHANCE = ("from_base64", "by_base64", "FromBase64", "ByBase64")
 BY_BUILD = ("version: .commit", ".agent.commit")
 # The beginnings of recorded items that the changelog has withdrawn.
 WITHDRAWN = ("content of the file key-variable", "muster voters disable-annex", "exit code of voters disable-annex",
-             "voters disable-annex: ")
+             "voters disable-annex: ", "exit code of once job --every=365d -- false (already claimed)")
 
 
 class Surface:

@@ -24,8 +24,10 @@ def collect(run: Run, surface: Surface) -> None:
                   shell=f"until [ -e {recorder}.go ]; do sleep 0.1; done; {recorder} leader-hook")
     cluster = run.cluster()
     leader, standby = (cluster.add("muster", name, data=True, profile="lan", config=config).start() for name in "ab")
-    surface.add_value("json join: .Warning", call(standby, "join", Existing=[leader.ip])["Warning"])
+    call(standby, "join", Existing=[leader.ip])
     cluster.converge()
+    forgetful, peer = (cluster.add("muster", name).start() for name in "cd")
+    surface.add_value("json join: .Warning", call(forgetful, "join", Existing=[peer.ip])["Warning"])
 
     standby.json("event", "page", "payload")
     add_status_field(surface, standby, "waiting_reason", "WaitingReason")

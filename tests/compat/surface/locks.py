@@ -56,7 +56,7 @@ def collect_commands(voter: SingleVoter) -> None:
                  "lock busy --wait=100ms -- true", "lock kept --keep -- true", "locks", "locks unknown", "unlock kept",
                  "unlock unknown", "once job --every=365d -- /missing", "once job --every=365d -- false"):
         cli.run(line)
-    cli.run("once job --every=365d -- false", "already claimed", until=0)
+    cli.run("once job --every=365d -- false", "already claimed", until=1)
     for command, *options in (("lock",), ("once", "--every=365d")):
         voter.retry(command, "recorded", *options, "--", "sh", "-c", f"{voter.recorder} {command} </dev/null")
 

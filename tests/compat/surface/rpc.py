@@ -203,6 +203,15 @@ def collect_standalone(scenario: Scenario, surface: Surface, encoding: str) -> N
         add("leave", "leave", header=None if encoding == "serf" else {"ForGood": True})
 
 
+def collect_join_warning(scenario: Scenario, surface: Surface) -> None:
+    """Adds the warning of an agent that has neither seeds nor a data directory, and so cannot rejoin."""
+    agent, peer = (scenario.cluster.add("muster").start() for _ in range(2))
+    for encoding in ENCODINGS:
+        api = Connection(scenario, surface, encoding, agent)
+        api.call("join", {"Existing": [peer.ip]})
+        api.client.close()
+
+
 def collect_gap(scenario: Scenario, surface: Surface) -> None:
     """Overfills a small journal and adds the record that a watch sends for the discarded changes."""
     agent = scenario.cluster.add("muster", data=True, config="event_rate = 0\n[journal]\nmax_size = 65536\n").start()
@@ -245,5 +254,6 @@ def collect(run: Run, surface: Surface) -> None:
     for api in connections:
         api.call("leader-reset", {"Force": True})
         collect_standalone(scenario, surface, api.encoding)
+    collect_join_warning(scenario, surface)
     collect_gap(scenario, surface)
     collect_hook_warning(scenario, surface)
