@@ -176,7 +176,7 @@ private:
         if (!started)
             return refuse(run.report.id, started.error());
         ++hook.running;
-        hook.running_deliveries += run.key.empty() ? 0 : 1;
+        hook.running_deliveries += run.key.empty() ? 0U : 1U;
     }
 
     void on_finished(Hook& hook, StoredResult run, const process::ProcessPool::Completion& end) {
