@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <optional>
@@ -89,6 +90,13 @@ private:
     process::GroupWitness outside_;
 };
 
+bool is_stop_pending() {
+    sigset_t pending;
+    sigpending(&pending);
+    return std::ranges::any_of(process::job_control_signals,
+                               [&](int signal) { return sigismember(&pending, signal) == 1; });
+}
+
 class JobProcess {
 public:
     Result<void> start(const process::SupervisedCommand& command) {
@@ -110,14 +118,14 @@ public:
     JobExit wait() {
         for (;;) {
             const siginfo_t info = signals_.wait();
+            if (info.si_signo == SIGCONT)
+                stop_request_ = 0;
             if (const std::optional<JobExit> end = reap())
                 return *end;
             if (info.si_signo == process::command_stopped_signal && info.si_pid == getpid()) {
                 process::follow_stop(info.si_int);
                 continue;
             }
-            if (info.si_signo == SIGCONT)
-                stop_request_ = 0;
             if (info.si_signo != SIGCHLD)
                 forward(info.si_signo);
             if (is_in(info.si_signo, process::job_control_signals))
@@ -145,6 +153,9 @@ private:
     void forward(int signal) {
         using enum SignalWitnesses::Reach;
         const SignalWitnesses::Reach reach = witnesses_.reach_of(signal);
+        // A later stop signal overrides SIGCONT, and has erased the witnesses' record of it.
+        if (signal == SIGCONT && is_stop_pending())
+            return;
         const pid_t group = getpgid(pid_);
         if (reach == OnlyThisProcess || sigismember(&early_, signal) == 1)
             kill(pid_, signal);
