@@ -147,8 +147,11 @@ def the_spare_list_of_an_evicted_host_does_not_undo_its_eviction(run: Run, previ
     use(agent, previous).start()
     cluster.wait_for_agreement(key_changes=0)
     evicted.kill()
+    spare = data_of(agent) / "hosts.spare"
+    before_eviction = spare.read_bytes()
     cluster.admin.run(agent, "evict", evicted.name, "--yes")
     agent.kill()
+    spare.write_bytes(before_eviction)  # as if its last write had failed
     for each in evicted, agent:
         (data_of(each) / "hosts").write_text("a hook's output")
     evicted.start()
