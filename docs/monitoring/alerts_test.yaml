@@ -334,10 +334,10 @@ tests:
       - expr: count by (hook) (ALERTS{alertname="MusterHookLate"})
         eval_time: 4m
         exp_samples: []
-      - expr: count by (hook) (ALERTS{alertname="MusterHookLate", alertstate="firing"})
+      - expr: count by (alertname, hook) (ALERTS{alertname="MusterHookLate", alertstate="firing"})
         eval_time: 8m
         exp_samples:
-          - labels: '{hook="slow"}'
+          - labels: '{alertname="MusterHookLate", hook="slow"}'
             value: 1
 
   - name: MusterHookLate ignores the wait of the hook absent, but no other hook
