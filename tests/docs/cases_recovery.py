@@ -403,12 +403,13 @@ def a_new_voter_waits_for_one_that_has_failed_until_it_is_pruned(hosts):
 # ---- The rotation of a shared key ----
 
 def rotate_while_a_host_is_down(hosts, status):
-    """The page's block must change nothing. Returns its exit code."""
+    """Returns the exit code of the page's block. It may install a key for a later --resume, but must not use it."""
     share_a_keyring(hosts)
     first = keys(hosts, "n1")
     take_down(hosts, "n3", status)
     code = paste(hosts, "n1", block("security.md", "Rotate a shared key"))[0]
-    check_equal(keys(hosts, "n1"), first, "the keys")
+    now = keys(hosts, "n1")
+    check_equal(now if status == "left" else now[:1], first, "the keys")
     return code
 
 
