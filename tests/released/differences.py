@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 FILE = Path(__file__).with_name("differences.toml")
-KINDS = ("reworded text", "corrected result", "upgrade step", "releases contradict")
+KINDS = ("reworded text", "corrected result", "upgrade step", "addition", "releases contradict")
 
 
 @dataclass(frozen=True)
