@@ -7,6 +7,8 @@ namespace muster::http {
 namespace {
 
 constexpr Duration doctor_ttl = std::chrono::seconds(1);
+// A new leader is announced. Long polls need this check only for details such as `reachable`.
+constexpr Duration leader_check_interval = std::chrono::milliseconds(500);
 // After this long an agent counts as started even if it has not joined. Its seeds may be gone.
 constexpr Duration startup_timeout = std::chrono::minutes(1);
 
@@ -134,7 +136,7 @@ Routes::Handler health_check(Routes& routes, const Judge& judge) {
 
 void add_status_routes(Routes& routes) {
     routes.add_current("/v1/info", commands::stats);
-    routes.add_followed<api::NoBody>("/v1/leader", {}, serve_leader, Routes::Cache::default_ttl);
+    routes.add_followed<api::NoBody>("/v1/leader", {}, serve_leader, leader_check_interval);
     routes.add<DoctorRequest>("/v1/doctor", {param("notes", &DoctorRequest::notes)}, serve_doctor);
     const auto counter = std::make_shared<ServiceCounter>();
     routes.add<api::NoBody>("/metrics", {}, std::bind_front(serve_metrics, counter));
