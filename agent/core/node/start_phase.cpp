@@ -22,19 +22,11 @@ bool is_new(StartOrigin origin) {
     return origin == StartOrigin::New || origin == StartOrigin::Invited;
 }
 
-// Returns the phase of a node that is still looking, and has no seed to wait for.
+// Returns the phase of a node that has no view yet, and no seed to wait for. The cluster of any
+// other node can find it without a seed.
 StartPhase without_seeds(StartPhase phase, StartOrigin origin) {
-    switch (origin) {
-        case StartOrigin::Invited:  // its cluster finds it even without a seed
-            return phase;
-        case StartOrigin::LastToStop:  // seeds are not the only way back
-        case StartOrigin::Member:
-            return StartPhase::Returning;
-        case StartOrigin::New:
-        case StartOrigin::Survivor:
-            break;
-    }
-    return StartPhase::NewCluster;
+    const bool expects_nobody = origin == StartOrigin::New || origin == StartOrigin::Survivor;
+    return expects_nobody ? StartPhase::NewCluster : phase;
 }
 
 // StartEvent::StateMerged leads from every phase to Joined. The origin affects only the other
@@ -52,10 +44,6 @@ PhaseRules rules_of(StartPhase phase, StartOrigin origin = StartOrigin::New) {
             return {.knowledge = Knowledge::Nothing,
                     .after_no_seeds = without_seeds(phase, origin),
                     .after_timeout = is_new(origin) ? Phase::Unanswered : Phase::AloneAfterRestart};
-        case Phase::Returning:
-            return {.knowledge = Knowledge::Nothing,
-                    .after_no_seeds = phase,
-                    .after_timeout = after_wait};
         case Phase::Unanswered:
             return {.knowledge = Knowledge::Itself,
                     .after_no_seeds = without_seeds(phase, origin),

@@ -8,8 +8,7 @@
 namespace muster {
 
 enum class StartPhase : std::uint8_t {
-    Searching,          // waits for a seed, or for the cluster that has invited it
-    Returning,          // has no seed to wait for, but looks for the members of its previous run
+    Searching,          // waits for a seed, a former member, or the cluster that has invited it
     Unanswered,         // is new, and has reached no seed within startup_period
     AloneAfterRestart,  // has been in a cluster, and has reached nobody within startup_period
     NewCluster,         // has no seed to wait for, and expects no other member
