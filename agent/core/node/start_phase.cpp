@@ -22,8 +22,8 @@ bool is_new(StartOrigin origin) {
     return origin == StartOrigin::New || origin == StartOrigin::Invited;
 }
 
-// Returns the phase of a node that has no view yet, and no seed to wait for. The cluster of any
-// other node can find it without a seed.
+// Returns the phase of a node that has no view yet, and no seed to wait for. A node that expects
+// other members keeps its phase, because they can find it without a seed.
 StartPhase without_seeds(StartPhase phase, StartOrigin origin) {
     const bool expects_nobody = origin == StartOrigin::New || origin == StartOrigin::Survivor;
     return expects_nobody ? StartPhase::NewCluster : phase;
