@@ -32,17 +32,23 @@ public:
         if (limits_.rate == 0)
             return std::nullopt;
         // The token count is implicit. The bucket was empty at empty_at_ and has filled since.
-        const Duration capacity = per_token_ * std::max(1U, limits_.burst);
-        empty_at_ = started_ ? std::max(empty_at_, now - capacity) : now - capacity;
+        empty_at_ = started_ ? std::max(empty_at_, now - capacity()) : now - capacity();
         started_ = true;
         if (now - empty_at_ < per_token_)
             return per_token_ - (now - empty_at_);
         empty_at_ += per_token_;
         return std::nullopt;
     }
+    // Returns the time from which take() succeeds.
+    TimePoint next_token() const { return started_ ? empty_at_ + per_token_ : TimePoint::min(); }
+    // Returns the time from which the bucket is full.
+    TimePoint full_at() const { return started_ ? empty_at_ + capacity() : TimePoint::min(); }
+    void refill() { started_ = false; }
     const Limits& limits() const { return limits_; }
 
 private:
+    Duration capacity() const { return per_token_ * std::max(1U, limits_.burst); }
+
     Limits limits_;
     Duration per_token_;
     bool started_ = false;

@@ -39,6 +39,21 @@ TEST_CASE("TokenBucket: the long-term rate holds under frequent requests") {
     CHECK(taken <= 200 * 100 + 50);
 }
 
+TEST_CASE("TokenBucket: names the times of its next token and of its last") {
+    TokenBucket bucket(std::chrono::seconds(1), 2);
+    const TimePoint now{std::chrono::hours(1)};
+    for (int i = 0; i < 2; ++i) {
+        CHECK(bucket.next_token() <= now);
+        CHECK_FALSE(bucket.take(now));
+    }
+    CHECK(bucket.next_token() == now + std::chrono::seconds(1));
+    CHECK(bucket.full_at() == now + std::chrono::seconds(2));
+    CHECK(bucket.take(now));
+    bucket.refill();
+    CHECK(bucket.full_at() <= now);
+    CHECK_FALSE(bucket.take(now));
+}
+
 TEST_CASE("TokenBucket: a rate of 0 means unlimited") {
     TokenBucket bucket({.rate = 0, .burst = 1});
     for (int i = 0; i < 1000; ++i)
