@@ -11,7 +11,7 @@ namespace muster {
 
 namespace {
 
-constexpr Duration first_confirm_pause = std::chrono::milliseconds(20);
+constexpr Duration first_confirm_pause = std::chrono::milliseconds(2);
 constexpr Duration max_confirm_pause = std::chrono::seconds(1);
 constexpr Duration max_confirm_timeout = std::chrono::milliseconds(9500);  // for an answer
 constexpr std::size_t max_open_questions = 32;                             // for one write

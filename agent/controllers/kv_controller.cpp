@@ -10,7 +10,6 @@ namespace muster {
 
 namespace {
 
-constexpr Duration kv_event_gap = std::chrono::milliseconds(250);
 constexpr Duration max_writer_clock_skew = std::chrono::minutes(1);
 constexpr std::size_t max_keys_in_event = 32;
 
@@ -85,7 +84,7 @@ void KvController::record_change() {
             ++change.number;
     journal_.record(std::move(change));
     journal_.flush(loop_.now());
-    next_event_ = loop_.now() + kv_event_gap;
+    events_.take(loop_.now());
 }
 
 // ---- requests ----
@@ -118,8 +117,12 @@ Result<api::KvListReply> KvController::list(const api::KvListRequest& request) c
 Result<api::KvStatusReply> KvController::status(const api::KvStatusRequest& request) const {
     const kv::Stamp stamp{request.stamp.time_ms, request.stamp.id};
     const kv::Record* record = writer_.stored().find(request.key);
-    if (record == nullptr || record->stamp < stamp)
+    if (record == nullptr || record->stamp < stamp) {
+        const kv::Record* received = settings_of(driver_).map().find(request.key);
+        if (received != nullptr && received->stamp >= stamp)
+            writer_.hurry();
         return api::KvStatusReply{api::KvState::Missing};
+    }
     return api::KvStatusReply{record->stamp == stamp ? api::KvState::Stored
                                                      : api::KvState::Superseded};
 }

@@ -8,6 +8,7 @@
 #include "agent/frontends/api/backend/kv.h"
 #include "agent/runtime/kv_writer.h"
 #include "agent/storage/journal/journal.h"
+#include "swim/base/token_bucket.h"
 
 namespace muster {
 
@@ -21,7 +22,7 @@ public:
     void start();
     void on_changed(const std::vector<Bytes>& keys) { changed_.insert(keys.begin(), keys.end()); }
     void tick(TimePoint now);
-    TimePoint next_deadline() const { return changed_.empty() ? never : next_event_; }
+    TimePoint next_deadline() const { return changed_.empty() ? never : events_.next_token(); }
 
     Result<api::KvGetReply> get(const api::KvGetRequest& request) const override;
     Result<api::KvListReply> list(const api::KvListRequest& request) const override;
@@ -44,7 +45,7 @@ private:
     KvConfirmer& confirmer_;
     journal::Journal& journal_;
     std::set<Bytes> changed_;  // since the last event
-    TimePoint next_event_{};
+    TokenBucket events_{std::chrono::milliseconds(250), 4};
 };
 
 }  // namespace muster

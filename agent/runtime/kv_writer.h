@@ -1,5 +1,6 @@
 // KvWriter stores the shared settings. The node gets a local write only once it is stored, and the
-// writes that arrive during one store share the next. Received records are stored once a second.
+// writes that arrive during one store share the next. Received records are stored once a second,
+// or when a client waits for them.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -41,6 +42,8 @@ public:
     void write(Edit edit);
     // The node has received records.
     void mark_dirty() { is_dirty_ = true; }
+    // Stores the received records without the usual delay.
+    void hurry() { next_store_ = {}; }
     // The node has dropped its former cluster's settings.
     void set_aside() { file_.keep_copy_at_next_write(); }
 

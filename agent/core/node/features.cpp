@@ -39,6 +39,14 @@ kv::NewCredential new_credential(const NodeConfig& config) {
     return config.kv_has_other_label ? kv::NewCredential::Label : kv::NewCredential::None;
 }
 
+// Returns true if `muster init` has made this host's list, and no other host was ever invited.
+bool is_founder(const NodeConfig& config) {
+    if (!config.identity || config.has_seeds)
+        return false;
+    const auto list = hosts::open_list(config.host_list, config.identity->host_key);
+    return list && list->contents.counters.size() == 1;
+}
+
 }  // namespace
 
 Features::Features(NodeConfig& config, const Core& core) {
@@ -49,7 +57,7 @@ Features::Features(NodeConfig& config, const Core& core) {
     add<ServiceDirectory>(core, documents);
     add<RemoteDriver>(core, Random(config.seed ^ 0x63616C6CU));
     add<KvDriver>(core, std::exchange(config.kv, {}), config.kv_was_lost, new_credential(config),
-                  config.snapshot, Random(config.seed ^ 0x6B76U));
+                  config.snapshot, is_founder(config), Random(config.seed ^ 0x6B76U));
     // This is last, because it holds back what the others send at the start.
     add<HostDriver>(core, config, Random(config.seed ^ 0x686F7374U));
 }

@@ -15,7 +15,8 @@ namespace muster {
 
 namespace {
 
-constexpr Duration settings_announcement_gap = std::chrono::seconds(1);
+constexpr Duration settings_announcement_interval = std::chrono::seconds(1);
+constexpr std::uint32_t settings_announcement_burst = 8;
 // A write can exceed every stamp that is accepted.
 constexpr auto max_stamp_lead = std::chrono::years(100);
 
@@ -27,13 +28,14 @@ std::uint64_t latest_accepted_time(Duration wall) {
 }  // namespace
 
 KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCredential credential,
-                   const Snapshot& snapshot, Random random)
+                   const Snapshot& snapshot, bool is_founder, Random random)
     : core_(core),
       puller_(random),
       timeout_(data::min_fetch_timeout),
       was_lost_(was_lost),
-      knows_of_none_(!snapshot.empty() && snapshot.awaited_settings.empty()),
-      version_(core.cluster.members().index()) {
+      knows_of_none_(snapshot.empty() ? is_founder : snapshot.awaited_settings.empty()),
+      version_(core.cluster.members().index()),
+      announcements_(settings_announcement_interval, settings_announcement_burst) {
     if (std::optional<kv::Stored> stored =
             saved.empty() ? std::nullopt : kv::decode_stored(saved)) {
         map_ = std::move(stored->map);
@@ -44,13 +46,12 @@ KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCred
 }
 
 // REQUIRES: first_peer_state_ is set.
-void KvDriver::check_for_move(TimePoint now, Effects& effects) {
+void KvDriver::check_for_move(Effects& effects) {
     const Bytes state = *std::exchange(first_peer_state_, std::nullopt);
     const std::optional<kv::ShownRoot> shown = kv::decode_root(state);
     const bool has_moved = move_detector_->has_moved(core_.swim.table(), core_.name, map_.root(),
                                                      shown ? shown->root : 0);
     move_detector_.reset();
-    next_announcement_ = now;
     effects.has_new_kv_records = true;    // the file gets the new label
     has_unannounced_write_ = !has_moved;  // the peers have not seen the root yet
     if (!has_moved)
@@ -110,11 +111,10 @@ void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
 // ---- announcing ----
 
 bool KvDriver::update_tags(TimePoint now) {
-    if (!has_unannounced_write_ || move_detector_ || now < next_announcement_)
+    if (!has_unannounced_write_ || move_detector_ || announcements_.take(now).has_value())
         return false;
     has_unannounced_write_ = false;
     announced_root_ = map_.root();
-    next_announcement_ = now + settings_announcement_gap;
     return true;
 }
 
@@ -251,7 +251,7 @@ void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& e
     if (move_detector_ && is_in(core_.name, effects.readmitted_hosts))
         move_detector_->note_readmission();
     if (first_peer_state_)
-        check_for_move(now, effects);
+        check_for_move(effects);
     for (const Bytes& name : touched)
         if (name != core_.name)
             update_member(now, name);
@@ -269,8 +269,9 @@ void KvDriver::save(Snapshot& snapshot) const {
 }
 
 TimePoint KvDriver::next_deadline() const {
-    return std::min(puller_.next_deadline(),
-                    has_unannounced_write_ && !move_detector_ ? next_announcement_ : never);
+    return std::min(puller_.next_deadline(), has_unannounced_write_ && !move_detector_
+                                                 ? announcements_.next_token()
+                                                 : never);
 }
 
 }  // namespace muster

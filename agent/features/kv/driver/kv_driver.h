@@ -8,6 +8,7 @@
 #include "agent/features/kv/driver/move_detector.h"
 #include "agent/features/kv/map.h"
 #include "agent/features/kv/puller.h"
+#include "swim/base/token_bucket.h"
 
 namespace muster {
 
@@ -15,8 +16,9 @@ class KvDriver final : public Feature {
 public:
     // `saved` is empty, or a result of kv::encode_stored().
     // `was_lost` is set if the stored settings have been set aside.
+    // `is_founder` is set if no other host can have the cluster's settings.
     KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCredential credential,
-             const Snapshot& snapshot, Random random);
+             const Snapshot& snapshot, bool is_founder, Random random);
 
     // Applies and announces local writes. REQUIRES: they are stored.
     void commit(TimePoint now, const std::vector<kv::Record>& records, Effects& effects);
@@ -40,7 +42,7 @@ public:
     Bytes sync_state() const override;
     void receive_sync_state(TimePoint now, BytesView state) override;
     bool update_tags(TimePoint now) override;
-    void on_leaving() override { next_announcement_ = TimePoint::min(); }
+    void on_leaving() override { announcements_.refill(); }
     void add_tags(cluster::Tags& tags, const Fits& fits) const override;
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override;
@@ -51,7 +53,7 @@ private:
     bool is_waiting() const {
         return !is_ready_ && (was_lost_ || !knows_of_none_ || awaited_root_ != 0);
     }
-    void check_for_move(TimePoint now, Effects& effects);
+    void check_for_move(Effects& effects);
     void add_relays();
     Bytes serve(BytesView payload);
     void merge(const std::vector<kv::Record>& records, Effects& effects);
@@ -77,7 +79,7 @@ private:
     std::uint64_t version_ = 0;
     std::uint64_t announced_root_ = 0;
     bool has_unannounced_write_ = false;
-    TimePoint next_announcement_ = TimePoint::min();
+    TokenBucket announcements_;
 };
 
 }  // namespace muster
