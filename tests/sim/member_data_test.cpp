@@ -46,7 +46,7 @@ std::uint64_t fetches(const Sim& sim, HostId host) {
 
 void publish(Sim& sim, HostId host, const Bytes& value) {
     REQUIRE(sim.set_data(host, {{"k", value}}));
-    sim.run_for(data::values_gap);
+    sim.run_for(data::values_interval);
     sim.settle(repair);
 }
 
@@ -196,7 +196,7 @@ TEST_CASE("Member data: writes are announced once a second, and health does not 
     REQUIRE(sim.set_data(1, {{"k", "c"}}));
     sim.set_services(1, {described("web", false)});
     CHECK(tags_at(sim, 1, 1)["svc.web"] == "80/down");
-    sim.run_for(data::values_gap - 1ms);
+    sim.run_for(data::values_interval - 1ms);
     CHECK(value_at(sim, 0, 1) == "a");
     sim.run_for(1s);
     CHECK(value_at(sim, 0, 1) == "c");

@@ -25,7 +25,7 @@ Result<void> check_size(std::size_t size) {
 
 Publisher::Publisher(Bytes saved) {
     set_values(std::move(saved));
-    announce_values(TimePoint::min());
+    replace_values();
 }
 
 Bytes Publisher::prepare(const Values& values) const {
@@ -45,8 +45,12 @@ void Publisher::set_values(Bytes section) {
 }
 
 void Publisher::announce_values(TimePoint now) {
+    replace_values();
+    announcements_.take(now);
+}
+
+void Publisher::replace_values() {
     replace(tag_.values, values_, stored().substr(0, values_size()));
-    earliest_ = now + values_gap;
 }
 
 void Publisher::announce_services(BytesView section, BytesView health) {

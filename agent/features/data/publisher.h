@@ -10,10 +10,13 @@
 #include "agent/features/data/document.h"
 #include "agent/features/data/tag.h"
 #include "agent/features/data/values.h"
+#include "swim/base/token_bucket.h"
 
 namespace muster::data {
 
-inline constexpr Duration values_gap = std::chrono::seconds(1);
+// After a burst, new values are announced once in each interval.
+inline constexpr std::uint32_t values_burst = 8;
+inline constexpr Duration values_interval = std::chrono::seconds(1);
 
 // Returns an error that states the excess if a document of this size is too large.
 Result<void> check_size(std::size_t size);
@@ -34,7 +37,9 @@ public:
     std::size_t values_size() const { return stored_hash_ == 0 ? 0 : stored_.size(); }
 
     // Returns when to call announce_values(), or `never`.
-    TimePoint next_deadline() const { return stored_hash_ == tag_.values ? never : earliest_; }
+    TimePoint next_deadline() const {
+        return stored_hash_ == tag_.values ? never : announcements_.next_token();
+    }
     void announce_values(TimePoint now);
     // Changes tag() at once. The caller limits the rate.
     void announce_services(BytesView section, BytesView health);
@@ -46,6 +51,7 @@ public:
     Body find(Hash hash) const;
 
 private:
+    void replace_values();
     void replace(Hash& hash, Body& body, BytesView section);
 
     Bytes stored_;
@@ -55,7 +61,7 @@ private:
     Body values_;
     std::vector<std::pair<Hash, Body>> replaced_;  // oldest first
     std::size_t replaced_size_ = 0;
-    TimePoint earliest_ = TimePoint::min();
+    TokenBucket announcements_{values_interval, values_burst};
 };
 
 }  // namespace muster::data
