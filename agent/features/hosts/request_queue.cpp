@@ -7,7 +7,6 @@ namespace muster::hosts {
 
 namespace {
 
-constexpr Duration request_spacing = std::chrono::seconds(1);
 constexpr std::size_t max_request_addresses = 1024;
 
 }  // namespace
@@ -22,20 +21,16 @@ void RequestQueue::add(const Item& item) {
 
 void RequestQueue::reset_limits() {
     for (auto& [address, entry] : entries_)
-        entry.not_before = TimePoint::min();
+        entry.limit.refill();
 }
 
 std::optional<RequestQueue::Item> RequestQueue::next(TimePoint now) {
     for (auto each = entries_.begin(); each != entries_.end();) {
         Entry& entry = each->second;
-        if (now < entry.not_before) {
-            ++each;
-        } else if (!entry.waiting) {
-            each = entries_.erase(each);
-        } else {
-            entry.not_before = now + request_spacing;
+        if (entry.waiting && !entry.limit.take(now).has_value())
             return std::exchange(entry.waiting, std::nullopt);
-        }
+        const bool is_idle = !entry.waiting && now >= entry.limit.full_at();
+        each = is_idle ? entries_.erase(each) : std::next(each);
     }
     return std::nullopt;
 }
@@ -44,7 +39,7 @@ TimePoint RequestQueue::next_deadline() const {
     TimePoint next = never;
     for (const auto& [address, entry] : entries_)
         if (entry.waiting)
-            next = std::min(next, entry.not_before);
+            next = std::min(next, entry.limit.next_token());
     return next;
 }
 

@@ -1,12 +1,13 @@
-// RequestQueue limits the requests for host lists to one a second for each address. A request that
-// comes too soon waits, and takes the place of any other for its address. Pure.
+// RequestQueue limits the requests for host lists to one a second for each address, after a burst
+// of five. A request that comes too soon waits, and takes the place of any other for its address.
+// Pure.
 #pragma once
 
 #include <map>
 #include <optional>
 
 #include "swim/base/endpoint.h"
-#include "swim/base/time.h"
+#include "swim/base/token_bucket.h"
 
 namespace muster::hosts {
 
@@ -28,7 +29,7 @@ public:
 
 private:
     struct Entry {
-        TimePoint not_before = TimePoint::min();
+        TokenBucket limit{std::chrono::seconds(1), 5};
         std::optional<Item> waiting;
     };
     std::map<Endpoint, Entry> entries_;
