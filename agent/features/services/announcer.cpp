@@ -52,7 +52,7 @@ void Announcer::announce(TimePoint now) {
     has_counter_ = true;
     ++counter_;
     ++announcements_;
-    earliest_ = now + announcement_gap;
+    limit_.take(now);
     plan();
 }
 
@@ -100,7 +100,7 @@ void Announcer::plan() {
         return each.tag.up && !next().is_up(each.tag.name);
     });
     const bool has_changed = next().offers() != offers || next().section() != announced_.section();
-    due_ = has_changed ? earliest_ : never;
+    due_ = has_changed ? limit_.next_token() : never;
 }
 
 }  // namespace muster::services

@@ -1,7 +1,8 @@
 // Announcer decides when changes of this agent's instances are gossiped
 // (docs/internals/services.md, "Announcements"). Pure.
 //
-// A change is announced at once, unless the last announcement was less than announcement_gap ago.
+// A change is announced at once, unless a burst has preceded it. Announcements are then
+// announcement_gap apart.
 #pragma once
 
 #include <chrono>
@@ -10,11 +11,12 @@
 #include <vector>
 
 #include "agent/features/services/roster.h"
-#include "swim/base/time.h"
+#include "swim/base/token_bucket.h"
 
 namespace muster::services {
 
 inline constexpr Duration announcement_gap = std::chrono::milliseconds(100);
+inline constexpr std::uint32_t announcement_burst = 16;
 
 class Announcer {
 public:
@@ -59,7 +61,7 @@ private:
     std::uint8_t counter_;
     bool has_counter_;
     std::uint64_t announcements_ = 0;
-    TimePoint earliest_ = TimePoint::min();  // of the next announcement
+    TokenBucket limit_{announcement_gap, announcement_burst};
     TimePoint due_ = never;
     bool is_urgent_ = false;  // an instance that is announced as up is not up any more
 };
