@@ -578,7 +578,7 @@ Result<void> SupervisedProcess::start(const SupervisedCommand& command,
     }
     // If the supervisor is killed, this process adopts its children.
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    preexisting_ = descendants_of(getpid());
+    preexisting_ = own_descendants();
     cgroup_ = CommandCgroup::make();
     const GuardProcess guard;
     pid_ = fork();
@@ -651,13 +651,15 @@ void SupervisedProcess::kill_all() {
     survivors_.clear();
     for (;;) {
         cgroup_.kill();
-        const std::size_t killed = signal_descendants(getpid(), SIGKILL, preexisting_);
+        const std::vector<pid_t> left = own_descendants(preexisting_);
+        for (const pid_t each : left)
+            kill(each, SIGKILL);
         pid_t pid = 0;
         // A reaped pid may be reused, so stop excluding it.
         while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0)
             std::erase(preexisting_, pid);
         const bool no_children = pid < 0 && errno == ECHILD;
-        if (no_children || (killed == 0 && !preexisting_.empty() && unsignallable().empty()))
+        if (no_children || (left.empty() && !preexisting_.empty() && unsignallable().empty()))
             return;
         if (clock.now() >= give_up_at)
             survivors_ = unsignallable();
