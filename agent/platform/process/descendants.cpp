@@ -190,11 +190,9 @@ std::optional<pid_t> find_running_in(const std::vector<pid_t>& groups) {
     return found;
 }
 
-std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& excluded) {
-    const std::vector<pid_t> all = descendants_of(root, excluded);
-    for (const pid_t pid : all)
+void signal_descendants(pid_t root, int signal) {
+    for (const pid_t pid : descendants_of(root))
         kill(pid, signal);
-    return all.size();
 }
 
 }  // namespace muster::process

@@ -29,8 +29,8 @@ std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded
 // does not depend on the number of other processes, so this is cheap enough to call periodically.
 std::vector<pid_t> own_descendants(const std::vector<pid_t>& excluded = {});
 
-// Sends `signal` to each process that descendants_of() returns, and returns their number.
-std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& excluded = {});
+// Sends `signal` to each process that descendants_of() returns.
+void signal_descendants(pid_t root, int signal);
 
 // Returns the process groups of the descendants of `leader`, except its own and the caller's. A
 // parent's group precedes those of its children.
