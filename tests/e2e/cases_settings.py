@@ -1,6 +1,7 @@
 """Settings that the whole cluster shares: `muster kv`, its file, hooks and templates."""
 import json
 import pathlib
+import shutil
 import sqlite3
 import subprocess
 
@@ -10,7 +11,7 @@ from cases_http_socket import call, with_socket
 from harness.agents import ROOT
 from harness.background import Background
 from harness.cases import Run, case
-from harness.enrolment import data_of, succeeds
+from harness.enrolment import Admin, data_of, succeeds
 from harness.recorder import hook
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
@@ -22,6 +23,22 @@ def value(agent, key):
 
 def wait_for_value(agent, key, expected, seconds=20):
     wait_until(lambda: value(agent, key) == expected, seconds, lambda: f"{expected}, not {value(agent, key)}")
+
+
+@case(needs="muster")
+def a_first_host_knows_at_once_that_there_are_no_settings_unless_it_was_rebuilt(run):
+    cluster = run.cluster()
+    first, second = (cluster.add("muster", data=True) for _ in range(2))
+    admin = Admin(first)
+    with_socket(first).start()
+    check_equal(call(first, "kv-get", Key="key").get("Value"), None, "a key of a new cluster")
+    admin.enrol(first, second).start()
+    succeeds(first, "wait", "--members=2", "--timeout=30s")
+    succeeds(first, "kv", "put", "key", "value", "--wait")
+    for agent in first, second:
+        agent.kill()
+    shutil.rmtree(data_of(first))
+    check_equal(call(first.start(), "kv-get", 503, Key="key")["Code"], "not-joined", "the answer after a rebuild")
 
 
 @case(needs="muster")

@@ -186,21 +186,26 @@ TEST_CASE("Member data: a restart of the owner does not disturb readers") {
     CHECK(sim.count(1, MemberEvent::Kind::Update) == updates);
 }
 
-TEST_CASE("Member data: writes are announced once a second, and health does not wait for them") {
+TEST_CASE("Member data: writes after a burst wait for a second, and health does not") {
     Sim sim{1};
     sim.start(2);
     sim.set_services(1, {described("web", true)});
     sim.run_for(5s);
-    REQUIRE(sim.set_data(1, {{"k", "a"}}));
+    const TimePoint start = sim.now();
+    for (std::uint32_t left = data::values_burst; left > 0; --left) {
+        REQUIRE(sim.set_data(1, {{"k", std::to_string(left)}}));
+        sim.run_for(50ms);
+        CHECK(value_at(sim, 0, 1) == std::to_string(left));
+    }
     REQUIRE(sim.set_data(1, {{"k", "b"}}));
     REQUIRE(sim.set_data(1, {{"k", "c"}}));
     sim.set_services(1, {described("web", false)});
     CHECK(tags_at(sim, 1, 1)["svc.web"] == "80/down");
-    sim.run_for(data::values_interval - 1ms);
-    CHECK(value_at(sim, 0, 1) == "a");
+    sim.run_for(start + data::values_interval - 1ms - sim.now());
+    CHECK(value_at(sim, 0, 1) == "1");
     sim.run_for(1s);
     CHECK(value_at(sim, 0, 1) == "c");
-    CHECK(fetches(sim, 0) == 3);  // the description and two versions
+    CHECK(fetches(sim, 0) == data::values_burst + 2);  // also the description and the last version
 }
 
 TEST_CASE("Member data: a write of a value leaves the descriptions current") {

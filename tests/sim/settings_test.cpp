@@ -280,6 +280,17 @@ TEST_CASE("Settings: if every copy is lost, no key counts as absent until the ne
     CHECK(shared.settings.get(1, "key") == "-");
 }
 
+TEST_CASE("Settings: eight writes in a row each spread at once, and a ninth within the interval") {
+    Shared shared(6);
+    for (int round = 0; round < 8; ++round) {
+        shared.put(0, "key", std::to_string(round));
+        CHECK(shared.agreed("key", 50ms) == std::to_string(round));
+    }
+    shared.put(0, "key", "last");
+    CHECK_FALSE(shared.sim.run_until([&] { return shared.settings.agree(); }, 500ms));
+    CHECK(shared.agreed("key", 600ms) == "last");
+}
+
 TEST_CASE("Settings: a loop that writes as fast as it can causes one announcement a second") {
     Shared shared(10);
     const std::size_t before = shared.sim.count(0, MemberEvent::Kind::Update);
@@ -288,7 +299,9 @@ TEST_CASE("Settings: a loop that writes as fast as it can causes one announcemen
         shared.sim.run_for(5ms);
     }
     CHECK(shared.agreed("key", 2s) == "1999");
-    CHECK(shared.sim.count(0, MemberEvent::Kind::Update) - before <= 12 * shared.sim.size());
+    constexpr std::size_t after_the_first = 7;  // of the burst
+    CHECK(shared.sim.count(0, MemberEvent::Kind::Update) - before <=
+          (12 + after_the_first) * shared.sim.size());
     CHECK(shared.sim.count(Status::Failed) == 0);
 }
 

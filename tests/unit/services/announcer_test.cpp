@@ -38,16 +38,18 @@ struct AnnouncerFixture {
 
 }  // namespace
 
-TEST_CASE("Announcer: a change waits only for the gap after the last announcement") {
+TEST_CASE("Announcer: a change waits only after a burst, and only for the gap") {
     AnnouncerFixture f;
     CHECK(f.announcer.next_deadline(TimePoint::min()) == never);
     CHECK(f.change({web_tag(true)}) == 0s);
     CHECK(f.announcer.tags() == cluster::Tags{{"svc.web", "80/up"}, {"muster.svc", "00"}});
-    CHECK(f.change({web_tag(false)}) == announcement_gap);
+    for (std::uint32_t count = 1; count < announcement_burst; ++count)
+        CHECK(f.change({web_tag(count % 2 == 0)}) == 0s);
     CHECK(f.change({web_tag(true)}) == announcement_gap);
+    CHECK(f.change({web_tag(false)}) == announcement_gap);
     f.now += 1s;
     CHECK(f.change({}) == 0s);
-    CHECK(f.announcer.tags() == cluster::Tags{{"muster.svc", "03"}});
+    CHECK(f.announcer.tags() == cluster::Tags{{"muster.svc", "12"}});
 }
 
 TEST_CASE("Announcer: a saved counter gives the same tags, also without instances") {
@@ -67,7 +69,7 @@ TEST_CASE("Announcer: only a down interrupts the quiet period after a join") {
     CHECK(f.announcer.next_deadline(quiet_until) == quiet_until);
     f.announcer.announce(f.now);
     f.announcer.set(roster_of({web_tag(false)}));
-    CHECK(f.announcer.next_deadline(quiet_until) == f.now + announcement_gap);
+    CHECK(f.announcer.next_deadline(quiet_until) <= f.now);
 }
 
 TEST_CASE("check_room: a tag cannot take the name of a managed tag") {
