@@ -34,6 +34,7 @@ TEST_CASE("Services: down fits although the tags were filled while the instance 
     Sim sim{1, offering_web()};
     sim.start(2);
     announce_web(sim, 1, true);
+    REQUIRE(sim.run_until([&] { return web_seen_by(sim, 0, 1) == "80/up"; }, repair));
     std::size_t size = cluster::max_tags_size;
     while (!sim.set_tags(1, {{"fill", Bytes(size, 'x')}}))
         --size;
