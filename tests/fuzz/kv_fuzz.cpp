@@ -10,8 +10,10 @@ using namespace muster;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
     const BytesView input(reinterpret_cast<const char*>(bytes), size);
-    if (const auto hashes = kv::decode_pull(input))
-        MUSTER_ASSERT(kv::decode_pull(kv::encode_pull(*hashes)) == hashes);
+    if (const auto request = kv::decode_pull(input))
+        MUSTER_ASSERT(kv::decode_pull(kv::encode_pull(*request)) == request);
+    if (const auto copy = kv::decode_copy(input))
+        MUSTER_ASSERT(kv::decode_copy(encode_copy(*copy))->base == copy->base);
     if (const auto shown = kv::decode_root(input))
         MUSTER_ASSERT(kv::decode_root(encode_root(*shown))->root == shown->root);
     (void)kv::decode_stored(input);

@@ -58,7 +58,8 @@ muster_test(leader_sim_tests leader_test.cpp leader_lost_test.cpp LIBS muster_si
 muster_test(data_sim_tests member_data_test.cpp LIBS muster_sim_vocabulary)
 # Who belongs: invitations, evictions, and clusters that must stay apart.
 muster_test(hosts_sim_tests former_events_test.cpp host_list_test.cpp hosts_test.cpp remote_calls_test.cpp
-    separation_test.cpp settings_test.cpp start_phase_test.cpp LIBS muster_sim_vocabulary
+    separation_test.cpp settings_copies_test.cpp settings_test.cpp
+    start_phase_test.cpp LIBS muster_sim_vocabulary
     APART former_events_test host_list_test hosts_test separation_test settings_test)
 # A cluster's life: months of shutdowns, cuts, rebuilds and edits.
 muster_test(life_sim_tests life/boot_test.cpp life/event_audit.cpp life/fleet.cpp life/life_storm_test.cpp

@@ -280,15 +280,16 @@ TEST_CASE("Settings: if every copy is lost, no key counts as absent until the ne
     CHECK(shared.settings.get(1, "key") == "-");
 }
 
-TEST_CASE("Settings: eight writes in a row each spread at once, and a ninth within the interval") {
+TEST_CASE("Settings: eight large writes in a row spread at once, and a ninth within a second") {
     Shared shared(6);
+    const Bytes large(2000, 'v');
     for (int round = 0; round < 8; ++round) {
-        shared.put(0, "key", std::to_string(round));
-        CHECK(shared.agreed("key", 50ms) == std::to_string(round));
+        shared.put(0, "key", large + std::to_string(round));
+        CHECK(shared.agreed("key", 50ms) == large + std::to_string(round));
     }
-    shared.put(0, "key", "last");
+    shared.put(0, "key", large);
     CHECK_FALSE(shared.sim.run_until([&] { return shared.settings.agree(); }, 500ms));
-    CHECK(shared.agreed("key", 600ms) == "last");
+    CHECK(shared.agreed("key", 600ms) == large);
 }
 
 TEST_CASE("Settings: a loop that writes as fast as it can causes one announcement a second") {

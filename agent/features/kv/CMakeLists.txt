@@ -4,4 +4,4 @@ add_library(muster_kv STATIC
     messages.cpp
     puller.cpp)
 target_link_libraries(muster_kv PUBLIC muster_data)
-target_sources(muster_node PRIVATE driver/kv_driver.cpp)
+target_sources(muster_node PRIVATE driver/copy_sender.cpp driver/kv_driver.cpp)

@@ -17,6 +17,9 @@ namespace {
 
 constexpr Duration settings_announcement_interval = std::chrono::seconds(1);
 constexpr std::uint32_t settings_announcement_burst = 8;
+// After a direct copy, the tag only repairs a loss. It therefore waits for a pause in the writes.
+constexpr Duration pause_before_announcement = std::chrono::milliseconds(50);
+constexpr Duration max_announcement_delay = std::chrono::milliseconds(500);
 // A write can exceed every stamp that is accepted.
 constexpr auto max_stamp_lead = std::chrono::years(100);
 
@@ -31,6 +34,7 @@ KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCred
                    const Snapshot& snapshot, bool is_founder, Random random)
     : core_(core),
       puller_(random),
+      copies_(core.swim),
       timeout_(data::min_fetch_timeout),
       was_lost_(was_lost),
       knows_of_none_(snapshot.empty() ? is_founder : snapshot.awaited_settings.empty()),
@@ -52,8 +56,9 @@ void KvDriver::check_for_move(Effects& effects) {
     const bool has_moved = move_detector_->has_moved(core_.swim.table(), core_.name, map_.root(),
                                                      shown ? shown->root : 0);
     move_detector_.reset();
-    effects.has_new_kv_records = true;    // the file gets the new label
-    has_unannounced_write_ = !has_moved;  // the peers have not seen the root yet
+    effects.has_new_kv_records = true;  // the file gets the new label
+    copies_.discard();
+    announce_by_ = has_moved ? never : TimePoint::min();  // the peers have not seen the root yet
     if (!has_moved)
         return;
     for (const auto& [hash, record] : map_.records())
@@ -73,10 +78,12 @@ void KvDriver::check_for_move(Effects& effects) {
     version_ = core_.cluster.members().index();
 }
 
-void KvDriver::commit(TimePoint /*now*/, const std::vector<kv::Record>& records, Effects& effects) {
+void KvDriver::commit(TimePoint now, const std::vector<kv::Record>& records, Effects& effects) {
+    if (!move_detector_)  // otherwise check_for_move() decides whether the write spreads
+        copies_.add(map_.root(), records);
     merge(records, effects);
-    has_unannounced_write_ = true;
     is_ready_ = true;
+    tick(now, effects);
 }
 
 bool KvDriver::accepts_writes() const {
@@ -108,14 +115,68 @@ void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
     }
 }
 
+void KvDriver::merge_received(TimePoint now, std::vector<kv::Record> records, Effects& effects) {
+    const std::uint64_t limit = latest_accepted_time(core_.metadata.wall(now));
+    std::erase_if(records, [limit](const kv::Record& each) { return each.stamp.time_ms > limit; });
+    const std::uint64_t root = map_.root();
+    merge(records, effects);
+    // A later write may depend on these records, so it must not arrive without them.
+    if (map_.root() != root)
+        withdraw_copy();
+}
+
+// ---- direct copies ----
+
+void KvDriver::tick(TimePoint now, Effects& effects) {
+    if (now < copies_.next_deadline())
+        return;
+    const bool has_reached_all = copies_.send(now, effects.wire);
+    announce_by_ = std::min(announce_by_, has_reached_all ? now + max_announcement_delay : now);
+    pause_ends_ = now + pause_before_announcement;
+}
+
+// Leaves the writes that wait for their copy to the tag.
+void KvDriver::withdraw_copy() {
+    if (copies_.discard())
+        announce_by_ = TimePoint::min();
+}
+
+bool KvDriver::receive(TimePoint /*now*/, const swim::UserMessage& message) {
+    if (!message.payload.starts_with(kv::message_type))
+        return false;
+    std::optional<kv::Copy> copy = kv::decode_copy(message.payload);
+    if (!copy) {
+        core_.swim.count_rejected(swim::RejectReason::Body);
+        return true;
+    }
+    const swim::Member* writer = core_.swim.table().find(copy->writer);
+    if (writer != nullptr && writer->is_live() && writer->endpoint.plain() == message.from.plain())
+        received_copies_.push_back(*std::move(copy));
+    return true;
+}
+
 // ---- announcing ----
 
+// A root that is ahead of the copies would make every member pull.
+TimePoint KvDriver::next_announcement() const {
+    if (announce_by_ == never || copies_.has_unsent())
+        return never;
+    return std::max(std::min(announce_by_, pause_ends_), announcements_.next_token());
+}
+
 bool KvDriver::update_tags(TimePoint now) {
-    if (!has_unannounced_write_ || move_detector_ || announcements_.take(now).has_value())
+    if (now < next_announcement())
         return false;
-    has_unannounced_write_ = false;
+    announcements_.take(now);
+    announce_by_ = never;
     announced_root_ = map_.root();
     return true;
+}
+
+void KvDriver::on_leaving() {
+    if (copies_.discard() || announce_by_ != never)
+        announce_by_ = TimePoint::min();
+    announcements_.refill();
 }
 
 void KvDriver::add_tags(cluster::Tags& tags, const Fits& fits) const {
@@ -141,7 +202,9 @@ Bytes KvDriver::sync_state() const {
     if (move_detector_)
         return kv::encode_root({core_.name, 0});
     const std::uint64_t root = is_ready_ ? map_.root() : awaited_root_;
-    return is_ready_ && root == 0 ? Bytes() : kv::encode_root({core_.name, root});
+    if (is_ready_ && root == 0)
+        return {};
+    return kv::encode_root({core_.name, root, core_.swim.self().incarnation});
 }
 
 // ---- pulling ----
@@ -158,7 +221,10 @@ void KvDriver::receive_sync_state(TimePoint now, BytesView state) {
     if (move_detector_ && core_.swim.table().live() > 1)
         first_peer_state_ = state;
     const std::optional<kv::ShownRoot> shown = kv::decode_root(state);
-    if (shown && shown->root != 0 && shown->member != core_.name)
+    if (!shown || shown->member == core_.name)
+        return;
+    copies_.set_subscription(shown->member, shown->incarnation);
+    if (shown->root != 0)
         observe(now, shown->member, shown->root);
 }
 
@@ -166,11 +232,14 @@ void KvDriver::update_member(TimePoint now, const Bytes& name) {
     const swim::Member* peer = core_.swim.table().find(name);
     if (peer == nullptr || !peer->is_live()) {
         tagged_roots_.erase(name);
+        copies_.set_subscription(name, std::nullopt);
         return puller_.lose(name);
     }
     const auto tag = data::find_tag_in_meta(name, peer->meta, data::settings_tag_name);
-    if (tag && tag->values != 0 && std::exchange(tagged_roots_[name], tag->values) != tag->values)
-        observe(now, name, tag->values);
+    if (!tag || tag->values == 0 || std::exchange(tagged_roots_[name], tag->values) == tag->values)
+        return;
+    copies_.on_announcement(*peer);
+    observe(now, name, tag->values);
 }
 
 void KvDriver::send(TimePoint now, kv::Pull pull, Effects& effects) {
@@ -184,18 +253,23 @@ void KvDriver::send(TimePoint now, kv::Pull pull, Effects& effects) {
     open.to = peer->endpoint;
     open.deadline = now + timeout_ + 2 * peer->path.round_trip();
     open.kind = swim::MessageType::User;
-    swim::encode_stream_user(kv::encode_pull(map_.bucket_hashes()), open.bytes);
+    const kv::Subscription subscription{core_.name, core_.swim.self().incarnation};
+    swim::encode_stream_user(kv::encode_pull({map_.bucket_hashes(), subscription}), open.bytes);
     streams_.emplace(open.id, std::move(pull));
 }
 
 // An empty reply closes the stream, so the peer asks another member.
 Bytes KvDriver::serve(BytesView payload) {
-    const std::optional<kv::BucketHashes> theirs = kv::decode_pull(payload);
-    if (!theirs)
+    const std::optional<kv::PullRequest> request = kv::decode_pull(payload);
+    if (!request) {
         core_.swim.count_rejected(swim::RejectReason::Body);
+        return {};
+    }
+    if (const std::optional<kv::Subscription>& subscription = request->subscription)
+        copies_.set_subscription(subscription->member, subscription->incarnation);
     Bytes reply;
-    if (theirs && is_ready_ && !move_detector_)
-        swim::encode_stream_user(kv::encode_response(map_, *theirs), reply);
+    if (is_ready_ && !move_detector_)
+        swim::encode_stream_user(kv::encode_response(map_, request->hashes), reply);
     return reply;
 }
 
@@ -212,9 +286,7 @@ bool KvDriver::receive_stream(TimePoint now, swim::StreamId id, const swim::Stre
     std::optional<std::vector<kv::Record>> records = kv::decode_response(payload);
     if (!records)
         return stream_failed(now, id, Error{"its response is not valid"});
-    const std::uint64_t limit = latest_accepted_time(core_.metadata.wall(now));
-    std::erase_if(*records, [limit](const kv::Record& each) { return each.stamp.time_ms > limit; });
-    merge(*records, effects);
+    merge_received(now, *std::move(records), effects);
     if (!std::exchange(is_ready_, true))
         core_.cluster.raise_index();
     timeout_ = data::min_fetch_timeout;
@@ -252,6 +324,10 @@ void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& e
         move_detector_->note_readmission();
     if (first_peer_state_)
         check_for_move(effects);
+    // A copy counts only on the map that its writer had, so no write arrives before an earlier one.
+    for (kv::Copy& copy : std::exchange(received_copies_, {}))
+        if (is_ready_ && !move_detector_ && copy.base == map_.root())
+            merge_received(now, std::move(copy.records), effects);
     for (const Bytes& name : touched)
         if (name != core_.name)
             update_member(now, name);
@@ -269,9 +345,7 @@ void KvDriver::save(Snapshot& snapshot) const {
 }
 
 TimePoint KvDriver::next_deadline() const {
-    return std::min(puller_.next_deadline(), has_unannounced_write_ && !move_detector_
-                                                 ? announcements_.next_token()
-                                                 : never);
+    return std::min({puller_.next_deadline(), copies_.next_deadline(), next_announcement()});
 }
 
 }  // namespace muster

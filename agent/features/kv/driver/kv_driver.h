@@ -1,12 +1,14 @@
-// KvDriver holds the shared settings, announces this member's writes and pulls those of others. The
-// node's owner stores the map. Pure.
+// KvDriver holds the shared settings, spreads this member's writes and receives those of others.
+// The node's owner stores the map. Pure.
 #pragma once
 
 #include <map>
 
 #include "agent/core/node/feature.h"
+#include "agent/features/kv/driver/copy_sender.h"
 #include "agent/features/kv/driver/move_detector.h"
 #include "agent/features/kv/map.h"
+#include "agent/features/kv/messages.h"
 #include "agent/features/kv/puller.h"
 #include "swim/base/token_bucket.h"
 
@@ -20,7 +22,7 @@ public:
     KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCredential credential,
              const Snapshot& snapshot, bool is_founder, Random random);
 
-    // Applies and announces local writes. REQUIRES: they are stored.
+    // Applies and spreads local writes. REQUIRES: they are stored.
     void commit(TimePoint now, const std::vector<kv::Record>& records, Effects& effects);
 
     const kv::Map& map() const { return map_; }
@@ -36,14 +38,16 @@ public:
     // Returns true if the member's tags have room for an announcement.
     bool can_announce() const;
 
+    bool receive(TimePoint now, const swim::UserMessage& message) override;
     bool receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
                         Effects& effects) override;
     bool stream_failed(TimePoint now, swim::StreamId id, const Error& error) override;
     Bytes sync_state() const override;
     void receive_sync_state(TimePoint now, BytesView state) override;
     bool update_tags(TimePoint now) override;
-    void on_leaving() override { announcements_.refill(); }
+    void on_leaving() override;
     void add_tags(cluster::Tags& tags, const Fits& fits) const override;
+    void tick(TimePoint now, Effects& effects) override;
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override;
     void save(Snapshot& snapshot) const override;
@@ -57,6 +61,9 @@ private:
     void add_relays();
     Bytes serve(BytesView payload);
     void merge(const std::vector<kv::Record>& records, Effects& effects);
+    void merge_received(TimePoint now, std::vector<kv::Record> records, Effects& effects);
+    void withdraw_copy();
+    TimePoint next_announcement() const;
     void observe(TimePoint now, const Bytes& member, std::uint64_t root);
     void update_member(TimePoint now, const Bytes& name);
     void send(TimePoint now, kv::Pull pull, Effects& effects);
@@ -64,6 +71,8 @@ private:
     const Core core_;
     kv::Map map_;
     kv::Puller puller_;
+    kv::CopySender copies_;
+    std::vector<kv::Copy> received_copies_;  // until poll()
     // While this is set, the map may be another cluster's, and no peer gets it.
     std::optional<kv::MoveDetector> move_detector_;
     std::optional<Bytes> first_peer_state_;  // for `move_detector_`
@@ -78,7 +87,8 @@ private:
     std::uint64_t awaited_root_ = 0;  // the last that a peer has shown before the first pull
     std::uint64_t version_ = 0;
     std::uint64_t announced_root_ = 0;
-    bool has_unannounced_write_ = false;
+    TimePoint announce_by_ = never;  // `never` if every write is announced
+    TimePoint pause_ends_ = never;   // after the last copy
     TokenBucket announcements_;
 };
 
