@@ -1,5 +1,7 @@
 #include "agent/runtime/kv_writer.h"
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "agent/features/kv/driver/kv_driver.h"
@@ -14,6 +16,8 @@ namespace muster {
 namespace {
 
 constexpr Duration kv_store_interval = std::chrono::seconds(1);
+// Lets the readers of a received record go first, and writes in a row share a store.
+constexpr Duration kv_store_delay = std::chrono::milliseconds(100);
 
 store::DataFile::Kind settings_file() {
     const auto check = [](BytesView section) {
@@ -24,7 +28,14 @@ store::DataFile::Kind settings_file() {
             store::settings_marker,
             2 * kv::max_encoded_size,
             check,
-            "the shared settings are fetched again from the other members"};
+            "the shared settings are fetched again from the other members",
+            /*may_be_log=*/true};
+}
+
+void merge_all(const std::vector<kv::Record>& records, kv::Map& map) {
+    std::vector<Bytes> changed;
+    for (const kv::Record& record : records)
+        map.merge(record, changed);
 }
 
 }  // namespace
@@ -44,6 +55,8 @@ void KvWriter::open(const std::string& directory, NodeConfig& node) {
     if (std::optional<kv::Stored> stored =
             node.kv.empty() ? std::nullopt : kv::decode_stored(node.kv)) {
         stored_ = std::move(stored->map);
+        next_ = stored_;
+        stored_label_ = stored->label;
         node.kv_has_other_label = stored->label != label_;
     }
 }
@@ -54,21 +67,28 @@ void KvWriter::write(Edit edit) {
     if (queue_.size() >= DataWriter::max_pending)
         return edit.done(DataWriter::unchanged_error("too many writes are waiting for the disk"));
     queue_.push_back(std::move(edit));
+    if (!active_)
+        start(loop_.now());
+}
+
+void KvWriter::mark_dirty() {
+    if (!std::exchange(is_dirty_, true))
+        next_store_ = std::max(next_store_, loop_.now() + kv_store_delay);
 }
 
 // Only an edit with a value can fail, and it has one key.
-Result<kv::Stamp> KvWriter::apply(const Edit& edit, Batch& batch) const {
+Result<kv::Stamp> KvWriter::apply(const Edit& edit, Batch& batch) {
     const auto wall_ms = static_cast<std::uint64_t>(
         std::max<std::int64_t>(loop_.clock().wall(loop_.now()), 0) / 1'000'000);
     kv::Stamp stamp;
     std::vector<Bytes> changed;
     for (const Bytes& key : edit.keys) {
-        Result<kv::Record> record = batch.map.prepare(key, edit.value, driver_.node().name(),
-                                                      {wall_ms, os::random_number()});
+        Result<kv::Record> record =
+            next_.prepare(key, edit.value, driver_.node().name(), {wall_ms, os::random_number()});
         if (!record)
             return record.error();
         record->index = driver_.node().index() + 1;
-        if (!batch.map.merge(*record, changed))
+        if (!next_.merge(*record, changed))
             return Error{"the settings have reached 4 MiB: remove some first"};
         batch.records.push_back(*record);
         stamp = record->stamp;
@@ -76,29 +96,59 @@ Result<kv::Stamp> KvWriter::apply(const Edit& edit, Batch& batch) const {
     return stamp;
 }
 
+void KvWriter::add_received(Batch& batch) {
+    const kv::Map& map = driver_.node().feature<KvDriver>().map();
+    if (next_.root() == map.root())
+        return;
+    batch.records = kv::records_since(next_, map);
+    batch.received = batch.records.size();
+    merge_all(batch.records, next_);
+    // No record says that the node has dropped its map.
+    batch.is_whole = next_.root() != map.root();
+    if (batch.is_whole)
+        next_ = map;
+}
+
 void KvWriter::start(TimePoint now) {
-    Batch batch{driver_.node().feature<KvDriver>().map()};
+    Batch batch;
+    add_received(batch);
     for (Edit& edit : std::exchange(queue_, {}))
         if (const Result<kv::Stamp> stamp = apply(edit, batch); stamp && !edit.keys.empty())
             batch.edits.emplace_back(std::move(edit), *stamp);
         else
             edit.done(stamp);
-    if (batch.edits.empty() && (!is_dirty_ || now < next_store_))
+    if (batch.records.empty() && !batch.is_whole && !is_dirty_)
         return;
     is_dirty_ = false;
     next_store_ = now + kv_store_interval;
-    file_.write(now, kv::encode_stored(label_, batch.map));
+    const Bytes section = kv::encode_stored(label_, batch.records);
+    batch.is_whole = batch.is_whole || !file_.can_append(section);
+    if (batch.is_whole)
+        file_.start_log(now, kv::encode_stored(label_, next_));
+    else
+        file_.append(now, section);
     active_ = std::move(batch);
 }
 
 void KvWriter::on_written(const Result<void>& result) {
     if (!active_)
-        return;  // the write of finish()
+        return;                                              // the write of finish()
+    if (!result && !std::exchange(active_->is_whole, true))  // the file may have been removed
+        return file_.start_log(loop_.now(), kv::encode_stored(label_, next_));
     Batch batch = *std::exchange(active_, std::nullopt);
-    if (result)
-        stored_ = std::move(batch.map);
-    if (result && !batch.records.empty())
-        driver_.input(loop_.now(), &KvDriver::commit, batch.records);
+    if (!result) {
+        next_ = stored_;
+    } else {
+        stored_label_ = label_;
+        if (batch.is_whole)
+            stored_ = next_;
+        else
+            merge_all(batch.records, stored_);
+        const std::vector written(std::from_range,
+                                  batch.records | std::views::drop(batch.received));
+        if (!written.empty())
+            driver_.input(loop_.now(), &KvDriver::commit, written);
+    }
     is_dirty_ = stored_.root() != driver_.node().feature<KvDriver>().map().root();
     for (const auto& [edit, stamp] : batch.edits)
         edit.done(result ? Result<kv::Stamp>(stamp) : result.error());
@@ -109,9 +159,13 @@ Bytes KvWriter::copy() const {
 }
 
 void KvWriter::finish() {
-    if (!file_.flush() || !is_dirty_)
+    if (!file_.flush() || !(is_dirty_ || active_ || file_.is_log()))
         return;
-    file_.write(loop_.now(), kv::encode_stored(label_, driver_.node().feature<KvDriver>().map()));
+    // An unchanged file keeps its label, so that the next run still checks for a move.
+    const Bytes& label = is_dirty_ || active_ ? label_ : stored_label_;
+    if (Batch ignored; is_dirty_)
+        add_received(ignored);
+    file_.write(loop_.now(), kv::encode_stored(label, next_));
     (void)file_.flush();
 }
 

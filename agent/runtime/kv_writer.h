@@ -1,6 +1,6 @@
 // KvWriter stores the shared settings. The node gets a local write only once it is stored, and the
 // writes that arrive during one store share the next. Received records are stored once a second,
-// or when a client waits for them.
+// or when a client waits for them. A store appends only the new records to the file.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -41,13 +41,13 @@ public:
     // `edit.done` may run during this call.
     void write(Edit edit);
     // The node has received records.
-    void mark_dirty() { is_dirty_ = true; }
+    void mark_dirty();
     // Stores the received records without the usual delay.
     void hurry() { next_store_ = {}; }
     // The node has dropped its former cluster's settings.
     void set_aside() { file_.keep_copy_at_next_write(); }
 
-    // Stores the received records at shutdown.
+    // Stores the received records at shutdown, and leaves the file in format 1.
     void finish();
 
     void tick(TimePoint now);
@@ -55,12 +55,14 @@ public:
 
 private:
     struct Batch {
-        kv::Map map;
-        std::vector<kv::Record> records = {};
+        std::vector<kv::Record> records = {};  // take `stored_` to `next_`, unless `is_whole`
+        std::size_t received = 0;              // the first of them; the rest are local writes
+        bool is_whole = false;                 // the file is replaced
         std::vector<std::pair<Edit, kv::Stamp>> edits = {};
     };
 
-    Result<kv::Stamp> apply(const Edit& edit, Batch& batch) const;
+    Result<kv::Stamp> apply(const Edit& edit, Batch& batch);
+    void add_received(Batch& batch);
     void start(TimePoint now);
     void on_written(const Result<void>& result);
 
@@ -70,6 +72,8 @@ private:
     std::vector<Edit> queue_;
     std::optional<Batch> active_;
     kv::Map stored_;
+    kv::Map next_;  // what will be stored after the active batch
+    Bytes stored_label_;
     std::string load_error_;
     bool is_dirty_ = false;
     TimePoint next_store_{};  // for received records

@@ -1,5 +1,6 @@
 # Thin wrappers of the operating system: clocks, descriptors, files and a worker thread. No Asio.
 add_library(muster_os STATIC
+    append_to_file.cpp
     clock.cpp
     descriptor_limit.cpp
     directories.cpp

@@ -15,6 +15,7 @@ add_library(muster_store STATIC
     majority_rows.cpp
     marker.cpp
     registration_rows.cpp
+    section_log.cpp
     service_rows.cpp
     snapshotter.cpp
     sqlite.cpp

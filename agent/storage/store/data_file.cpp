@@ -4,6 +4,7 @@
 
 #include "agent/features/data/document.h"
 #include "agent/features/data/values.h"
+#include "agent/platform/os/append_to_file.h"
 #include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
 #include "agent/storage/store/file_copy.h"
@@ -65,39 +66,67 @@ Result<Bytes> DataFile::load() {
     const Result<Bytes> content = os::read_file(path_, kind_.max_size);
     if (!content)
         return content.error();
-    const std::size_t newline = content->find('\n');
-    std::string problem = "is damaged";
-    if (newline != Bytes::npos) {
+    const bool is_log = kind_.may_be_log && SectionLog::is_log(kind_.magic, *content);
+    std::optional<Bytes> sections;
+    if (is_log) {
+        sections = SectionLog::read(kind_.magic, *content);
+    } else if (const std::size_t newline = content->find('\n'); newline != Bytes::npos) {
         if (content->starts_with(Bytes(kind_.magic) + " ") &&
             !content->starts_with(data_file_format(kind_.magic))) {
             return Error{path_ + " has a format that this musterd does not support"};
         }
-        Bytes section = content->substr(newline + 1);
-        if (*content == data_file_content(kind_.magic, section))
-            problem = kind_.check(section);
-        if (problem.empty())
-            return section;
+        if (Bytes section = content->substr(newline + 1); *content == encode(section))
+            sections = std::move(section);
+    }
+    const std::string problem = sections ? kind_.check(*sections) : "is damaged";
+    if (problem.empty()) {
+        is_log_ = is_log;
+        return *std::move(sections);
     }
     loss_ = path_ + " " + problem + " and was moved to " + set_aside(path_);
     return Bytes();
 }
 
 void DataFile::write(TimePoint now, const Bytes& section) {
-    stalls_at_ = now + timeout;
+    log_.reset();
+    replace(now, encode(section));
+}
+
+void DataFile::start_log(TimePoint now, const Bytes& section) {
+    log_.emplace(kind_.magic, section);
+    replace(now, log_->add(section));
+}
+
+bool DataFile::can_append(const Bytes& section) const {
+    return log_ && !keeps_copy_ && log_->has_room(section, kind_.max_size);
+}
+
+void DataFile::append(TimePoint now, const Bytes& section) {
+    const std::size_t size = log_->size();
+    submit(now, [path = path_, size, frame = log_->add(section)] {
+        return os::append_to_file(path, size, frame);
+    });
+}
+
+void DataFile::replace(TimePoint now, Bytes content) {
     copy_is_due_ = std::exchange(keeps_copy_, false) || copy_is_due_;
+    submit(now, [path = path_, marker = marker_, all = std::move(content), copies = copy_is_due_] {
+        Result<void> result = copies ? keep_copy(path, "former") : Result<void>();
+        if (result)
+            result = os::replace_file(path, all, 0600);
+        if (result)
+            (void)set_marker(marker, true);
+        return result;
+    });
+}
+
+void DataFile::submit(TimePoint now, os::WorkerThread::Job job) {
+    stalls_at_ = now + timeout;
     if (path_.empty())
         return post_result({});
     if (const auto ready = is_unusable_ ? Error{last_error_} : start_worker(); !ready)
         return post_result(ready);
-    const bool submitted = worker_->submit(
-        0, [path = path_, marker = marker_, magic = kind_.magic, section, copies = copy_is_due_] {
-            Result<void> result = copies ? keep_copy(path, "former") : Result<void>();
-            if (result)
-                result = os::replace_file(path, data_file_content(magic, section), 0600);
-            if (result)
-                (void)set_marker(marker, true);
-            return result;
-        });
+    const bool submitted = worker_->submit(0, std::move(job));
     MUSTER_ASSERT(submitted);
 }
 
@@ -135,6 +164,10 @@ void DataFile::post_result(const Result<void>& result) {
         stalls_at_ = never;
         is_stalled_ = false;
         copy_is_due_ = copy_is_due_ && !result;
+        if (result)
+            is_log_ = log_.has_value();
+        else
+            log_.reset();
         last_error_ = result ? "" : result.error().text;
         on_done_(result);
     });

@@ -1,5 +1,5 @@
-// DataFile stores one opaque section in a file, such as `member-data` or `kv`. The file has one
-// line with its format and a checksum, and then the section.
+// DataFile stores opaque sections in a file, such as `member-data` or `kv`. Format 1 has one line
+// with the format and a checksum, and then one section. Format 2 is a log (section_log.h).
 //
 // Writes run on a thread that exists only after the first one.
 //
@@ -8,9 +8,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "agent/platform/os/worker_thread.h"
+#include "agent/storage/store/section_log.h"
 #include "swim/base/bytes.h"
 #include "swim/base/time.h"
 
@@ -30,6 +32,7 @@ public:
         // Returns why an intact section must be set aside, or an empty string.
         std::function<std::string(BytesView section)> check;
         const char* after_loss;  // completes loss()
+        bool may_be_log = false;
     };
     static Kind member_data();
 
@@ -40,13 +43,21 @@ public:
     DataFile(Post post, DoneFn on_done, Kind kind = member_data())
         : post_(std::move(post)), on_done_(std::move(on_done)), kind_(std::move(kind)) {}
 
-    // Returns the stored section, which is empty if there is none. A damaged file is set aside. One
-    // that cannot be read or has a newer format is left alone, and all writes fail. With an empty
-    // `directory`, nothing is stored. Blocks on the disk. Call once, first.
+    // Returns the stored sections in one piece, which is empty if there are none. A damaged file is
+    // set aside. One that cannot be read or has a newer format is left alone, and all writes fail.
+    // With an empty `directory`, nothing is stored. Blocks on the disk. Call once, first.
     Bytes open(const std::string& directory);
     // Replaces the file. Calls `on_done` in a later iteration of the event loop.
     // REQUIRES: no write is in progress.
     void write(TimePoint now, const Bytes& section);
+    // Like write(), but the file becomes a log. REQUIRES: its kind allows that.
+    void start_log(TimePoint now, const Bytes& section);
+    // Returns false if the file must be replaced instead: this run has not started the log, the
+    // last write has failed, or the log is so long that most of it may be outdated.
+    bool can_append(const Bytes& section) const;
+    // Like write(), but adds the section to the log. REQUIRES: can_append(section).
+    void append(TimePoint now, const Bytes& section);
+    bool is_log() const { return is_log_; }
     // Makes the next write keep a copy of the file that it replaces.
     void keep_copy_at_next_write() { keeps_copy_ = true; }
     // Waits for the write in progress at shutdown. Returns false after a timeout.
@@ -67,6 +78,8 @@ public:
 
 private:
     Result<Bytes> load();
+    void replace(TimePoint now, Bytes content);
+    void submit(TimePoint now, os::WorkerThread::Job job);
     Result<void> start_worker();
     void post_result(const Result<void>& result);
 
@@ -77,6 +90,8 @@ private:
     std::string marker_;
     std::string last_error_;
     std::string loss_;
+    std::optional<SectionLog> log_;  // as it is after the write in progress
+    bool is_log_ = false;
     bool is_unusable_ = false;
     bool keeps_copy_ = false;
     bool copy_is_due_ = false;  // until a write with the copy has succeeded

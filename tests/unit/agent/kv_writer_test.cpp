@@ -1,6 +1,7 @@
 // Tests when shared settings are stored, with a real file and explicit ticks.
 #include "agent/runtime/kv_writer.h"
 
+#include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <catch2/catch.hpp>
 
@@ -9,7 +10,7 @@
 using namespace muster;
 using namespace std::chrono_literals;
 
-TEST_CASE("KvWriter: the next tick stores a write, although the clock advances during that tick") {
+TEST_CASE("KvWriter: a write is stored at once, and one that arrives meanwhile in the next tick") {
     const TempDir directory;
     EventLoop loop([] { return never; }, [] {});
     NodeDriver driver(loop, [](const Effects&) {});
@@ -21,18 +22,26 @@ TEST_CASE("KvWriter: the next tick stores a write, although the clock advances d
     driver.create_node(node);
     driver.input(loop.now(), &Node::start);
 
-    // The second write must not wait for the interval that limits the stores of received records.
+    std::vector<Bytes> stored;
     for (const char* key : {"first", "second"}) {
-        bool is_stored = false;
-        writer.write({{key}, "value", [&](const auto& stamp) { is_stored = stamp.has_value(); }});
-        const TimePoint tick_began = loop.now();
-        while (loop.now() == tick_began) {
-        }
-        REQUIRE(writer.next_deadline() <= tick_began);
-        writer.tick(tick_began);
-        loop.io().run_one_for(60s);
-        REQUIRE(is_stored);
-        CHECK(writer.stored().find(key) != nullptr);
-        CHECK(writer.next_deadline() == never);
+        writer.write({{key}, "value", [&stored, key](const auto& stamp) {
+                          if (stamp)
+                              stored.emplace_back(key);
+                      }});
     }
+    const auto work = asio::make_work_guard(loop.io());
+    loop.io().run_one_for(60s);
+    REQUIRE(stored == std::vector<Bytes>{"first"});
+    CHECK(writer.stored().find("second") == nullptr);
+
+    // It must not wait for the interval of received records, although the clock advances.
+    const TimePoint tick_began = loop.now();
+    while (loop.now() == tick_began) {
+    }
+    REQUIRE(writer.next_deadline() <= tick_began);
+    writer.tick(tick_began);
+    loop.io().run_one_for(60s);
+    CHECK(stored == std::vector<Bytes>{"first", "second"});
+    CHECK(writer.stored().key_count() == 2);
+    CHECK(writer.next_deadline() == never);
 }

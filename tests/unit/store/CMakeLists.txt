@@ -5,6 +5,7 @@ muster_test(store_tests
     data_loss_test.cpp
     election_file_test.cpp
     keyring_file_test.cpp
+    section_log_test.cpp
     snapshotter_test.cpp
     state_db_test.cpp
     write_throttle_test.cpp
