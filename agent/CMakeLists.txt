@@ -69,6 +69,7 @@ add_library(muster_agent STATIC
     runtime/host_names.cpp
     runtime/keyring_updater.cpp
     runtime/listeners/command_socket.cpp
+    runtime/listeners/consul_feed.cpp
     runtime/listeners/http_frontend.cpp
     runtime/kv_writer.cpp
     runtime/loss_reporter.cpp

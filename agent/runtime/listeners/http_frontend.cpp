@@ -145,18 +145,18 @@ Result<void> HttpFrontend::add_consul(api::Server& api_server) {
         return {};
     consul::Config consul_config = config_.consul;
     consul_config.datacenter = config_.dns.datacenter;
-    Result<http::Site> site = consul::open_site(consul_config, config_.registration);
+    const consul::KvMode kv = consul_config.kv;
+    Result<http::Site> site = consul::open_site(consul_config, config_.registration,
+                                                consul_feed_.open(kv != consul::KvMode::Off));
     if (!site)
         return site.error();
     const std::size_t writers = config_.registration.enabled() ? consul::write_connections : 0;
-    const consul::KvMode kv = consul_config.kv;
     const std::size_t first_for_kv = consul::read_connections + writers;
-    const std::size_t count =
-        first_for_kv + (kv != consul::KvMode::Off ? consul::kv_connections : 0);
+    const std::size_t count = first_for_kv + (kv == consul::KvMode::Write ? 1 : 0);
     for (std::size_t i = 0; i < count; ++i) {
         api::Access access = read_only_access();
         access.may_register = i >= consul::read_connections && i < first_for_kv;
-        access.may_change = kv == consul::KvMode::Write && i + 1 == count;
+        access.may_change = i == first_for_kv;
         Result<os::Descriptor> connection = api_server.connect(access);
         if (!connection)
             return connection.error();

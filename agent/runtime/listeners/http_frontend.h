@@ -12,6 +12,7 @@
 #include "agent/frontends/http/server.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/listeners/command_socket.h"
+#include "agent/runtime/listeners/consul_feed.h"
 #include "agent/runtime/listeners/revision.h"
 #include "agent/runtime/notice_log.h"
 #include "agent/runtime/route_monitor.h"
@@ -22,13 +23,14 @@ class HttpFrontend {
 public:
     // REQUIRES: the arguments outlive this object.
     HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices,
-                 RouteMonitor& routes, Revision& revision)
+                 RouteMonitor& routes, Revision& revision, ConsulFeed& consul_feed)
         : config_(config),
           loop_(loop),
           log_(log),
           notices_(notices),
           routes_(routes),
-          revision_(revision) {}
+          revision_(revision),
+          consul_feed_(consul_feed) {}
 
     // Starts no thread if no listener is configured. REQUIRES: `api_server` outlives this object.
     Result<void> start(api::Server& api_server);
@@ -52,6 +54,7 @@ private:
     NoticeLog& notices_;
     RouteMonitor& routes_;
     Revision& revision_;
+    ConsulFeed& consul_feed_;
     std::size_t client_descriptors_ = 0;
     std::size_t inlet_capacity_ = 0;
     bool has_sites_ = false;

@@ -42,12 +42,13 @@ Writes::Clients write_clients(const http::SiteContext& context, const registry::
 
 class Api final : public http::Handler {
 public:
-    Api(const http::SiteContext& context, const Config& config, const registry::Config& writes)
+    Api(const http::SiteContext& context, const Config& config, const registry::Config& writes,
+        const Feeds& feeds)
         : datacenter_(config.datacenter),
-          reads_(context, config.datacenter),
+          reads_(context, config.datacenter, feeds.view),
           writes_(writes, write_clients(context, writes)) {
-        if (config.kv != KvMode::Off)
-            settings_.emplace(context, config.kv, writes);
+        if (feeds.settings)
+            settings_.emplace(context, config.kv, writes, feeds.settings);
     }
 
     void serve(const http::SharedExchange& exchange) override {
@@ -88,7 +89,12 @@ private:
 
 }  // namespace
 
-Result<http::Site> open_site(const Config& config, const registry::Config& writes) {
+Result<http::Site> open_site(const Config& config, const registry::Config& writes,
+                             const Feeds& feeds) {
+    if (feeds.view->descriptor() < 0 ||
+        (feeds.settings && feeds.settings->wakeup().descriptor() < 0)) {
+        return Error{"cannot serve Consul's API: out of memory or file descriptors"};
+    }
     os::Descriptor socket = os::open_server_socket(config.listen, SOCK_STREAM);
     if (!socket) {
         const std::string reason = errno_text(errno);
@@ -100,8 +106,8 @@ Result<http::Site> open_site(const Config& config, const registry::Config& write
                       .options = {.methods = {"GET", "HEAD", "PUT", "POST", "DELETE"},
                                   .max_body_bytes = registry::max_body_size,
                                   .names = config.names},
-                      .make_handler = [config, writes](const http::SiteContext& context) {
-                          return std::make_unique<Api>(context, config, writes);
+                      .make_handler = [config, writes, feeds](const http::SiteContext& context) {
+                          return std::make_unique<Api>(context, config, writes, feeds);
                       }};
 }
 

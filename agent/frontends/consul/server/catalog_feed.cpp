@@ -6,8 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/frontends/api/protocol/members.h"
-
 namespace muster::consul {
 
 namespace {
@@ -19,14 +17,15 @@ constexpr Duration pause_slack = std::chrono::milliseconds(50);
 constexpr Duration max_pause = std::chrono::seconds(2);
 constexpr Duration retry_pause = std::chrono::milliseconds(250);
 // The longest time between refreshes.
-constexpr Duration idle_interval = std::chrono::seconds(30);
+constexpr timeval idle_interval{.tv_sec = 30, .tv_usec = 0};
 
 }  // namespace
 
-CatalogFeed::CatalogFeed(const http::SiteContext& context, http::ApiClient& client,
+CatalogFeed::CatalogFeed(const http::SiteContext& context,
+                         std::shared_ptr<http::Wakeup> view_changes,
                          std::function<void()> on_refresh)
     : clock_(context.clock),
-      client_(client),
+      view_changes_(std::move(view_changes)),
       on_refresh_(std::move(on_refresh)),
       pause_timer_(event_new(
           context.base, -1, 0,
@@ -34,20 +33,25 @@ CatalogFeed::CatalogFeed(const http::SiteContext& context, http::ApiClient& clie
               static_cast<CatalogFeed*>(feed)->wait_for_change();
           },
           this)),
+      change_(event_new(
+          context.base, view_changes_->descriptor(), EV_READ,
+          [](evutil_socket_t, std::int16_t, void* feed) {
+              static_cast<CatalogFeed*>(feed)->refresh();
+          },
+          this)),
       tables_(context.base, context.tables) {
     refresh();
 }
 
 void CatalogFeed::wait_for_change() {
-    if (must_poll())
+    view_changes_->arm();
+    if (must_poll() || view_changes_->changes() != seen_changes_)
         return refresh();
-    // The reply is empty, and serves only as a signal. The request fails if the wait times out.
-    client_.call(
-        api::commands::members_filtered, {.status = "none"}, [this](const auto&) { refresh(); },
-        view_index_ + 1, idle_interval);
+    event_add(change_.get(), &idle_interval);
 }
 
 void CatalogFeed::refresh() {
+    seen_changes_ = view_changes_->changes();
     refresh_began_ = clock_.now();
     tables_.fetch(std::bind_front(&CatalogFeed::update, this));
 }
@@ -56,7 +60,6 @@ void CatalogFeed::refresh() {
 void CatalogFeed::update(const http::SharedTable& table) {
     last_error_ = table ? table->wait_reason : "the agent does not respond";
     if (table) {
-        view_index_ = table->index;
         table_ = table;
         for (const services::RoutingTable::Member& member : table->members)
             if (member.self)

@@ -1,25 +1,25 @@
-// CatalogFeed keeps a Catalog current through one blocking request to the agent's local API, so the
-// agent's load does not depend on the number of clients.
+// CatalogFeed keeps a Catalog current by fetching the routing table after each change of the view,
+// so the agent's load does not depend on the number of clients.
 //
 // Thread safety: call all methods on the HTTP thread.
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "agent/frontends/consul/catalog.h"
-#include "agent/frontends/http/api_client.h"
 #include "agent/frontends/http/site.h"
+#include "agent/frontends/http/wakeup.h"
 
 namespace muster::consul {
 
 class CatalogFeed {
 public:
-    // Calls `on_refresh` after each attempt. REQUIRES: only this object uses `client`, which
-    // completes no request after this object is destroyed.
-    CatalogFeed(const http::SiteContext& context, http::ApiClient& client,
+    // Calls `on_refresh` after each attempt. REQUIRES: only this object arms `view_changes`.
+    CatalogFeed(const http::SiteContext& context, std::shared_ptr<http::Wakeup> view_changes,
                 std::function<void()> on_refresh);
     CatalogFeed(const CatalogFeed&) = delete;
     CatalogFeed& operator=(const CatalogFeed&) = delete;
@@ -42,16 +42,17 @@ private:
     void update(const http::SharedTable& table);
 
     os::Clock& clock_;
-    http::ApiClient& client_;
+    const std::shared_ptr<http::Wakeup> view_changes_;
     std::function<void()> on_refresh_;
     http::Owned<event> pause_timer_;
+    http::Owned<event> change_;
     http::RoutingClient tables_;
     Catalog catalog_;
     http::SharedTable table_;  // the latest, even if it is incomplete
     std::optional<services::RoutingTable::Member> self_;
     std::string last_error_ = "the agent has just started";
-    std::uint64_t view_index_ = 0;
-    TimePoint rested_at_{};  // when the accumulated pause ends
+    std::uint64_t seen_changes_ = 0;  // when the last refresh began
+    TimePoint rested_at_{};           // when the accumulated pause ends
     TimePoint refresh_began_{};
 };
 

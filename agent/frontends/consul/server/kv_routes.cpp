@@ -1,5 +1,7 @@
 #include "agent/frontends/consul/server/kv_routes.h"
 
+#include <event2/event.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -9,47 +11,45 @@
 
 namespace muster::consul {
 
-namespace {
-
-constexpr Duration kv_feed_wait = std::chrono::seconds(30);
-
-}  // namespace
-
-KvRoutes::KvRoutes(const http::SiteContext& context, KvMode mode, registry::Config writes)
+KvRoutes::KvRoutes(const http::SiteContext& context, KvMode mode, registry::Config writes,
+                   std::shared_ptr<KvMailbox> mailbox)
     : clock_(context.clock),
-      feed_(*context.clients.at(context.clients.size() - 2)),
       writer_(*context.clients.back()),
       mode_(mode),
-      writes_(std::move(writes)) {
-    follow();
+      writes_(std::move(writes)),
+      mailbox_(std::move(mailbox)),
+      arrival_(event_new(
+          context.base, mailbox_->wakeup().descriptor(), EV_READ | EV_PERSIST,
+          [](evutil_socket_t, std::int16_t, void* self) {
+              static_cast<KvRoutes*>(self)->take_update();
+          },
+          this)) {
+    event_add(arrival_.get(), nullptr);
+    take_update();
 }
 
-// After an error, which includes the end of a wait, tick() starts the next request.
-void KvRoutes::follow() {
-    is_following_ = true;
-    const auto on_reply = [this](Result<api::KvListReply> reply) {
-        is_following_ = false;
-        const bool has_succeeded = reply.has_value();
-        update(std::move(reply));
-        if (has_succeeded)
-            tick();
-    };
-    feed_.call(api::commands::kv_list, {.unless_version = copy_ ? copy_->version : 0}, on_reply,
-               copy_ ? copy_->index + 1 : 0, kv_feed_wait);
-}
-
-void KvRoutes::update(Result<api::KvListReply> reply) {
-    if (!reply)
-        last_error_ = reply.error().text;
-    else if (!copy_ || reply->version > copy_->version)
-        copy_ = *std::move(reply);
-    else if (reply->version == copy_->version)
-        copy_->index = std::max(copy_->index, reply->index);
+void KvRoutes::take_update() {
+    mailbox_->wakeup().arm();
+    seen_posts_ = mailbox_->wakeup().changes();
+    std::optional<KvMailbox::Update> update = mailbox_->take();
+    if (!update)
+        return;
+    version_ = update->version;
+    error_ = std::move(update->error);
+    for (auto& [key, entry] : update->changes) {
+        const auto place = std::ranges::lower_bound(entries_, key, {}, &api::KvEntry::key);
+        const bool is_known = place != entries_.end() && place->key == key;
+        if (entry && is_known)
+            *place = *std::move(entry);
+        else if (entry)
+            entries_.insert(place, *std::move(entry));
+        else if (is_known)
+            entries_.erase(place);
+    }
+    tick();
 }
 
 void KvRoutes::tick() {
-    if (!is_following_ && !feed_.is_closed())
-        follow();
     waiting_.remove_if(
         [this](const Waiting& each) { return !each.exchange->is_open() || answer_if_due(each); });
 }
@@ -62,6 +62,8 @@ void KvRoutes::serve(const Request& request, const http::SharedExchange& exchang
     std::variant<Query, http::Response> parsed = parse_query(request);
     if (const auto* const error = std::get_if<http::Response>(&parsed))
         return exchange->respond(*error);
+    if (seen_posts_ != mailbox_->wakeup().changes())
+        take_update();
     Waiting waiting{request, std::get<Query>(std::move(parsed)), exchange, clock_.now()};
     if (!answer_if_due(waiting))
         waiting_.push_back(std::move(waiting));
@@ -69,19 +71,19 @@ void KvRoutes::serve(const Request& request, const http::SharedExchange& exchang
 
 bool KvRoutes::answer_if_due(const Waiting& waiting) {
     const Duration waited = clock_.now() - waiting.since;
-    if (copy_ ? waiting.query.index == copy_->version && waited < waiting.query.wait
-              : waited < std::min<Duration>(waiting.query.wait, client_startup_wait)) {
+    const bool is_ready = error_.empty();
+    if (is_ready ? waiting.query.index == version_ && waited < waiting.query.wait
+                 : waited < std::min<Duration>(waiting.query.wait, client_startup_wait)) {
         return false;
     }
-    http::Response response = copy_ ? read_key_values(waiting.request, copy_->entries)
-                                    : error_response(http::unavailable, last_error_);
-    if (copy_)
-        add_index_headers(response, copy_->version);
+    http::Response response = is_ready ? read_key_values(waiting.request, entries_)
+                                       : error_response(http::unavailable, error_);
+    if (is_ready)
+        add_index_headers(response, version_);
     waiting.exchange->respond(response);
     return true;
 }
 
-// The copy is refreshed before the response, so that a client reads its own write.
 void KvRoutes::write(const Request& request, const http::SharedExchange& exchange) {
     const Result<void> allowed = mode_ == KvMode::Write
                                      ? authorize_write(request, writes_)
@@ -97,13 +99,7 @@ void KvRoutes::write(const Request& request, const http::SharedExchange& exchang
     ++pending_writes_;
     const auto on_written = [this, exchange](const Result<api::KvWriteReply>& reply) {
         --pending_writes_;
-        if (!reply)
-            return exchange->respond(write_failed(reply.error()));
-        writer_.call(api::commands::kv_list, {.unless_version = copy_ ? copy_->version : 0},
-                     [this, exchange](Result<api::KvListReply> list) {
-                         update(std::move(list));
-                         exchange->respond(http::make_response("true"));
-                     });
+        exchange->respond(reply ? http::make_response("true") : write_failed(reply.error()));
     };
     const Bytes key = request.path.substr(kv_path.size());
     if (request.method == "PUT") {

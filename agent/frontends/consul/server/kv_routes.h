@@ -1,15 +1,19 @@
-// KvRoutes serves /v1/kv/ from a copy of the shared settings. One blocking request to the agent
-// keeps that copy current, so the agent's load does not depend on the number of readers.
+// KvRoutes serves /v1/kv/ from a copy of the shared settings. The agent sends the changes to that
+// copy, so its load does not depend on the number of readers.
 //
 // Thread safety: call all methods on the HTTP thread.
 #pragma once
 
 #include <list>
+#include <memory>
+#include <vector>
 
 #include "agent/frontends/api/protocol/kv.h"
 #include "agent/frontends/consul/config.h"
 #include "agent/frontends/consul/query.h"
+#include "agent/frontends/consul/server/kv_mailbox.h"
 #include "agent/frontends/http/api_client.h"
+#include "agent/frontends/http/libevent.h"
 #include "agent/frontends/http/site.h"
 #include "agent/frontends/registry/config.h"
 
@@ -17,8 +21,11 @@ namespace muster::consul {
 
 class KvRoutes {
 public:
-    // It uses the last two of the site's API connections.
-    KvRoutes(const http::SiteContext& context, KvMode mode, registry::Config writes);
+    // It writes through the last of the site's API connections.
+    KvRoutes(const http::SiteContext& context, KvMode mode, registry::Config writes,
+             std::shared_ptr<KvMailbox> mailbox);
+    KvRoutes(const KvRoutes&) = delete;
+    KvRoutes& operator=(const KvRoutes&) = delete;
 
     // REQUIRES: the path starts with kv_path.
     void serve(const Request& request, const http::SharedExchange& exchange);
@@ -35,17 +42,18 @@ private:
 
     bool answer_if_due(const Waiting& waiting);
     void write(const Request& request, const http::SharedExchange& exchange);
-    void follow();
-    void update(Result<api::KvListReply> reply);
+    void take_update();
 
     os::Clock& clock_;
-    http::ApiClient& feed_;
     http::ApiClient& writer_;
     const KvMode mode_;
     const registry::Config writes_;
-    std::optional<api::KvListReply> copy_;
-    std::string last_error_ = "the agent has just started";
-    bool is_following_ = false;
+    const std::shared_ptr<KvMailbox> mailbox_;
+    const http::Owned<event> arrival_;
+    std::uint64_t seen_posts_ = 0;
+    std::vector<api::KvEntry> entries_;  // sorted by key
+    std::uint64_t version_ = 0;
+    std::string error_;  // why reads fail, if they do
     std::size_t pending_writes_ = 0;
     std::list<Waiting> waiting_;
 };

@@ -20,11 +20,12 @@ constexpr std::size_t max_cached_bytes = std::size_t{16} * 1024 * 1024;
 
 }  // namespace
 
-Reads::Reads(const http::SiteContext& context, std::string datacenter)
+Reads::Reads(const http::SiteContext& context, std::string datacenter,
+             std::shared_ptr<http::Wakeup> view_changes)
     : clock_(context.clock),
       client_(*context.clients.at(0)),
       datacenter_(std::move(datacenter)),
-      feed_(context, *context.clients.at(1), [this] { tick(); }),
+      feed_(context, std::move(view_changes), [this] { tick(); }),
       coordinates_([this](const auto& done) { client_.call(api::commands::coordinates, {}, done); },
                    coordinates_ttl) {}
 

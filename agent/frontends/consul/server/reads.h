@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agent/frontends/consul/server/catalog_feed.h"
+#include "agent/frontends/http/api_client.h"
 #include "agent/frontends/http/reply_cache.h"
 #include "agent/frontends/http/site.h"
 
@@ -19,9 +20,10 @@ namespace muster::consul {
 class Reads {
 public:
     // It uses the first this many of the site's API connections.
-    static constexpr std::size_t connections = 2;
+    static constexpr std::size_t connections = 1;
 
-    Reads(const http::SiteContext& context, std::string datacenter);
+    Reads(const http::SiteContext& context, std::string datacenter,
+          std::shared_ptr<http::Wakeup> view_changes);
 
     void serve(Query query, const http::SharedExchange& exchange);
     // Answers the waiting queries that are due. Call periodically.
