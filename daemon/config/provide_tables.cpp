@@ -10,6 +10,7 @@
 #include "agent/frontends/registry/check_target.h"
 #include "daemon/config/check_tables.h"
 #include "daemon/config/table_reader.h"
+#include "daemon/config/toml_file.h"
 
 namespace muster {
 
@@ -156,6 +157,7 @@ Bytes consul_id_of(const services::Spec& spec) {
 }
 
 // With `room`, it also reports each table that does not fit, which takes quadratic time.
+// It therefore stops once the file has too many instances or errors.
 std::vector<services::Spec> read_provide_tables(const std::vector<ConfigTable>& tables,
                                                 const std::optional<services::Room>& room,
                                                 const std::vector<std::uint16_t>& untested_ports,
@@ -163,7 +165,10 @@ std::vector<services::Spec> read_provide_tables(const std::vector<ConfigTable>& 
                                                 std::vector<std::string>& errors) {
     std::vector<services::Spec> specs;
     std::vector<const ConfigTable*> accepted;
+    const std::size_t max_errors = errors.size() + max_file_errors;
     for (const ConfigTable& table : tables) {
+        if (specs.size() > services::max_instances || errors.size() >= max_errors)
+            break;
         ProvideTableReader reader(table, environment);
         if (const std::optional<services::Spec> spec = reader.read(untested_ports, errors)) {
             const auto other = std::find_if(specs.begin(), specs.end(), [&](const auto& each) {

@@ -31,9 +31,6 @@ namespace muster {
 
 namespace {
 
-// Reading a table stops after this many errors.
-constexpr std::size_t max_file_errors = 100;
-
 // Consul calls these tables "service". In musterd, [service] is about the service manager.
 constexpr char provide_hint[] = " (to declare a service, write [[provide]])";
 

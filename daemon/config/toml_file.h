@@ -11,6 +11,9 @@
 
 namespace muster {
 
+// Reading a file stops after this many errors.
+inline constexpr std::size_t max_file_errors = 100;
+
 struct FileValues {
     std::vector<ConfigValue> values;
     std::vector<ConfigTable> rings;          // the [[ring]] tables

@@ -113,6 +113,16 @@ TEST_CASE("Provide tables: an error names the file, the line and the key") {
     CHECK_THAT(config.errors.front(), Contains(error));
 }
 
+TEST_CASE("Provide tables: a file with far too many instances gets a bounded number of errors") {
+    std::string file = GENERATE("", "extra_instances = true\n");
+    for (int number = 0; number < 2000; ++number)
+        file += "[[provide]]\nname = 'web" + std::to_string(number) + "'\nport = 80\n";
+    const LoadedConfig config = load_provides(file);
+    REQUIRE_FALSE(config.errors.empty());
+    CHECK(config.errors.size() <= 100);
+    CHECK_THAT(config.errors.front(), Contains("provide 'web"));
+}
+
 TEST_CASE("Provide tables: tags, meta and several checks are read") {
     const LoadedConfig config = load_provides(R"(
 [[provide]]
