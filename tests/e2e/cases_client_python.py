@@ -1,12 +1,18 @@
 """The Python client's socket argument, and how its objects are closed."""
+import contextlib
+import json
 import os
 import queue
+import socket
 import sys
 import threading
+import time
 from pathlib import Path
+from unittest import mock
 
 from harness.agents import ROOT
 from harness.cases import case
+from harness.services import Connection
 from harness.waiting import check, check_equal, holds_for
 
 sys.path.insert(0, os.path.join(ROOT, "agent/client"))
@@ -69,3 +75,29 @@ def the_python_client_waits_out_a_timeout_on_a_closed_ring(run) -> None:
     check_equal(results.get(timeout=20), None, "the result of the call that close() interrupted")
     begin_call(5)
     check_equal(results.get(timeout=20), None, "the result of a call after close()")
+
+
+@case(needs="muster")
+def a_watch_asks_for_more_changes_at_a_time_only_while_its_caller_is_quick(run):
+    agent = run.cluster().add("muster", data=True).start()
+    with contextlib.closing(Connection(agent)) as connection:
+        for number in range(300):
+            connection.call("tags", Tags={"number": str(number)})
+    limits, clock, send = [], [time.monotonic()], socket.socket.sendall
+
+    def note_limit(connection, request):
+        limits.append(json.loads(request)["Limit"])
+        send(connection, request)
+
+    def seqs_taken(seconds_each):
+        limits.clear()
+        with muster.Watch(after="0", path=agent.socket, patience=3600) as watch:
+            for _ in range(300):
+                clock[0] += seconds_each
+                yield watch.next(3600)["Seq"]
+
+    with mock.patch.object(socket.socket, "sendall", note_limit), \
+            mock.patch.object(muster, "time", mock.Mock(monotonic=lambda: clock[0])):
+        for seconds_each, expected in ((0, [32, 64, 128, 256]), (0.1, [32] * 10)):
+            check_equal(list(seqs_taken(seconds_each)), list(range(1, 301)), "the changes")
+            check_equal(limits, expected, "the limits of the requests")
