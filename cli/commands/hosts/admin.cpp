@@ -1,5 +1,6 @@
 #include "cli/commands/hosts/admin.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "agent/features/hosts/identity.h"
@@ -107,9 +108,14 @@ Result<void> Admin::read(const api::HostsRequest& request) {
     return {};
 }
 
+// The pause grows, because the agent asks a host only a few times in a row without a gap.
 Result<void> Admin::poll() {
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    return read({.refresh = true});
+    std::this_thread::sleep_for(pause_);
+    if (const auto asked = client_->call(commands::hosts, {.refresh = true}); !asked)
+        return asked.error();
+    std::this_thread::sleep_for(pause_);
+    pause_ = std::min<Duration>(3 * pause_, std::chrono::milliseconds(50));
+    return read({});
 }
 
 Result<bool> Admin::publish(const hosts::Contents& contents) {

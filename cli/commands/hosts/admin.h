@@ -30,7 +30,7 @@ public:
 
     // Reads the agent's lists again.
     Result<void> read(const api::HostsRequest& request);
-    // Waits briefly, and then asks all hosts for their status without waiting for them.
+    // Asks all hosts for their status, and reads the answers that have arrived after a moment.
     Result<void> poll();
     // Returns false if the agent's list has changed since read().
     Result<bool> publish(const hosts::Contents& contents);
@@ -46,6 +46,7 @@ private:
 
     Client* client_;
     swim::Key key_;
+    Duration pause_ = std::chrono::milliseconds(10);
     api::HostsReply status_;
     std::vector<hosts::List> lists_;
 };
