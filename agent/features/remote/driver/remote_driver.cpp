@@ -12,7 +12,7 @@ namespace muster {
 namespace {
 
 constexpr Duration remote_stream_timeout = std::chrono::seconds(3);
-constexpr Duration first_remote_pause = std::chrono::milliseconds(5);
+constexpr Duration first_remote_pause = std::chrono::milliseconds(1);
 constexpr Duration longest_remote_pause = std::chrono::milliseconds(500);
 constexpr unsigned max_remote_failures = 3;
 
