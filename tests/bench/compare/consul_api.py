@@ -9,6 +9,7 @@ import select
 import time
 
 from harness import cases
+from harness.enrolment import data_of
 from harness.waiting import check, check_equal, wait_until
 
 from . import consul
@@ -49,20 +50,31 @@ def register(agent, name, number=0) -> http.client.HTTPConnection:
                  "Check": {"TTL": "1h", "Status": "passing"}})
 
 
-def start_muster(stack, count=AGENTS, config="", voters=0) -> list:
+def keep_in_memory(stack, directory):
+    """Agents on one disk wait for each other's syncs, so a tmpfs is closer to separate hosts."""
+    os.makedirs(directory, exist_ok=True)
+    cases.output_of("mount", "-t", "tmpfs", "-o", "mode=0700", "tmpfs", directory)
+    stack.callback(cases.output_of, "umount", "--lazy", directory)
+
+
+def start_muster(stack, count=AGENTS, config="", voters=0, in_memory=False) -> list:
     fleet = stack.enter_context(Fleet("muster", count, config=f'consul_token = "{TOKEN}"\n{config}', data=True))
     for agent in fleet.agents[:voters]:
         agent.extra += ["--voter", f"--expect={voters}"]
     for agent in fleet.agents:
         os.chmod(agent.config, 0o600)
         agent.extra.append(f"--consul-addr={agent.ip}")
+        if in_memory:
+            keep_in_memory(stack, data_of(agent))
     fleet.gather()
     return fleet.agents
 
 
-def start_consul(stack, count=AGENTS) -> list:
+def start_consul(stack, count=AGENTS, in_memory=False) -> list:
     directory, remove = cases.working_directory()
     stack.callback(remove)
+    if in_memory:
+        keep_in_memory(stack, directory)
     agents = []
     for number in range(1, count + 1):
         settings = {"retry_join": [each.ip for each in agents[:1]], "retry_interval": "1s",

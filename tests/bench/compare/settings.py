@@ -1,5 +1,6 @@
-"""The shared settings on 50 musterd agents, beside three Consul servers with 47 clients."""
+"""The shared settings on musterd agents, beside three Consul servers and their clients."""
 import contextlib
+import itertools
 import subprocess
 import time
 
@@ -12,19 +13,48 @@ from .consul_api import SERVERS, late_probes, receive, responses_per_second, sen
 from .experiments import Row, experiment
 
 CONFIG = 'consul_kv = "write"\n'
+PATTERNS = {"one": "one write", "second": "a second write", "twenty": "20 writes in a row"}
+BOUNDS = {6: 0.5, 20: 1, 50: None}  # of the ratio, by the number of agents
+REST = 1.25  # seconds
+VALUES = itertools.count(1)
 
 
-def spread_ms(writer, agents, value) -> float:
-    """Returns the time from the start of a write until the blocking queries on all agents have returned."""
-    queries = [send(agent, f"kv/key?index={receive(send(agent, 'kv/key'))[0]}") for agent in agents]
-    time.sleep(1.5)  # writes are announced at most once a second
-    start = time.monotonic()
-    write = send(writer, "kv/key", value)
-    for query in queries:
-        receive(query)
+def spread_ms(agents, earlier_writes=0) -> float:
+    """Returns the time from the start of the last agent's writes until all agents have returned the last value."""
+    queries = [send(agent, f"kv/key?raw&index={receive(send(agent, 'kv/key?raw'))[0]}") for agent in agents]
+    time.sleep(0.05)  # until the queries block
+    value, start = next(VALUES), time.monotonic()
+    for number in range(earlier_writes):
+        receive(send(agents[-1], f"kv/other{number}", value))
+    write = send(agents[-1], "kv/key", value)
+    for agent, query in zip(agents, queries):
+        index, returned = receive(query)
+        while returned != value:
+            index, returned = receive(send(agent, f"kv/key?raw&index={index}"))
     elapsed = time.monotonic() - start
     receive(write)
     return elapsed * 1000
+
+
+def spreads(agents, samples) -> dict:
+    """Times each pattern of writes after a rest."""
+    wait_until(lambda: has_written(agents[-1]), 60, "the first write")
+    time.sleep(3)
+    figures = {pattern: [] for pattern in PATTERNS}
+    for _ in range(samples):
+        figures["one"].append(spread_ms(agents))
+        figures["second"].append(spread_ms(agents))
+        time.sleep(REST)
+        figures["twenty"].append(spread_ms(agents, 19))
+        time.sleep(REST)
+    return figures
+
+
+def has_written(agent) -> bool:
+    try:
+        return receive(send(agent, "kv/key", "first"))[1]
+    except OSError:  # Consul has no leader yet
+        return False
 
 
 def flood(agents, seconds) -> dict:
@@ -74,14 +104,19 @@ def settings_faults(kind, scale):
 
 
 if consul.PROGRAM:
-    @experiment(Row("spread", "beside Consul: a setting, until all 50 agents return it", "ms", most=250),
+    @experiment(*(Row(f"{pattern}-{count}", f"beside Consul: {title}, until all {count} agents return it", "ms", bound)
+                  for count, bound in BOUNDS.items() for pattern, title in PATTERNS.items()),
                 Row("reads", "beside Consul: reads of one key", "responses/s", 10, more=True),
                 rounds=1, kinds=("muster", "consul"))
     def settings(kind, scale):
-        with contextlib.ExitStack() as stack:
-            count = scale(50, 6)
-            agents = start_muster(stack, count, CONFIG, SERVERS) if kind == "muster" else start_consul(stack, count)
-            receive(send(agents[-1], "kv/key", "first"))
-            time.sleep(2)
-            return {"spread": [spread_ms(agents[-1], agents, number + 1) for number in range(scale(11, 2))],
-                    "reads": [responses_per_second(agents[-2], "kv/key", scale(2, 1)) for _ in range(scale(3, 1))]}
+        figures = {}
+        for count in BOUNDS:
+            with contextlib.ExitStack() as stack:
+                size = scale(count, 6)
+                agents = (start_muster(stack, size, CONFIG, SERVERS, in_memory=True) if kind == "muster" else
+                          start_consul(stack, size, in_memory=True))
+                figures |= {f"{pattern}-{count}": times for pattern, times in spreads(agents, scale(11, 2)).items()}
+                if count == max(BOUNDS):
+                    figures["reads"] = [responses_per_second(agents[-2], "kv/key", scale(2, 1))
+                                        for _ in range(scale(3, 1))]
+        return figures
