@@ -112,13 +112,20 @@ void KvWriter::add_received(Batch& batch) {
 void KvWriter::start(TimePoint now) {
     Batch batch;
     add_received(batch);
+    std::vector<std::pair<Edit, Result<kv::Stamp>>> ended;
     for (Edit& edit : std::exchange(queue_, {}))
         if (const Result<kv::Stamp> stamp = apply(edit, batch); stamp && !edit.keys.empty())
             batch.edits.emplace_back(std::move(edit), *stamp);
         else
-            edit.done(stamp);
-    if (batch.records.empty() && !batch.is_whole && !is_dirty_)
-        return;
+            ended.emplace_back(std::move(edit), stamp);
+    if (!batch.records.empty() || batch.is_whole || is_dirty_)
+        store(now, std::move(batch));
+    // This comes last, because a reply can lead to the client's next write.
+    for (const auto& [edit, result] : ended)
+        edit.done(result);
+}
+
+void KvWriter::store(TimePoint now, Batch batch) {
     is_dirty_ = false;
     next_store_ = now + kv_store_interval;
     const Bytes section = kv::encode_stored(label_, batch.records);

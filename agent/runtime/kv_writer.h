@@ -64,6 +64,7 @@ private:
     Result<kv::Stamp> apply(const Edit& edit, Batch& batch);
     void add_received(Batch& batch);
     void start(TimePoint now);
+    void store(TimePoint now, Batch batch);
     void on_written(const Result<void>& result);
 
     EventLoop& loop_;

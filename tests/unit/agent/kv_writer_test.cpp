@@ -10,27 +10,40 @@
 using namespace muster;
 using namespace std::chrono_literals;
 
-TEST_CASE("KvWriter: a write is stored at once, and one that arrives meanwhile in the next tick") {
-    const TempDir directory;
-    EventLoop loop([] { return never; }, [] {});
-    NodeDriver driver(loop, [](const Effects&) {});
-    KvWriter writer(loop, driver, /*label=*/"");
-    NodeConfig node;
-    node.swim.name = "n1";
-    node.swim.advertise = *Endpoint::parse("127.0.0.1:7946", 0);
-    writer.open(directory / ".", node);
-    driver.create_node(node);
-    driver.input(loop.now(), &Node::start);
+namespace kv_writer_test {
 
-    std::vector<Bytes> stored;
-    for (const char* key : {"first", "second"}) {
-        writer.write({{key}, "value", [&stored, key](const auto& stamp) {
-                          if (stamp)
+struct Writing {
+    Writing() {
+        NodeConfig node;
+        node.swim.name = "n1";
+        node.swim.advertise = *Endpoint::parse("127.0.0.1:7946", 0);
+        writer.open(directory / ".", node);
+        driver.create_node(node);
+        driver.input(loop.now(), &Node::start);
+    }
+    void put(const char* key) {
+        writer.write({{key}, "value", [this, key](const auto& stamp) {
+                          if (stamp && writer.stored().find(key) != nullptr)
                               stored.emplace_back(key);
                       }});
     }
-    const auto work = asio::make_work_guard(loop.io());
-    loop.io().run_one_for(60s);
+    void finish_store() {
+        const auto work = asio::make_work_guard(loop.io());
+        loop.io().restart();
+        loop.io().run_one_for(60s);
+    }
+
+    const TempDir directory;
+    EventLoop loop{[] { return never; }, [] {}};
+    NodeDriver driver{loop, [](const Effects&) {}};
+    KvWriter writer{loop, driver, /*label=*/""};
+    std::vector<Bytes> stored;
+};
+
+TEST_CASE_METHOD(Writing, "KvWriter: stores a write at once, and the next one in the next tick") {
+    put("first");
+    put("second");
+    finish_store();
     REQUIRE(stored == std::vector<Bytes>{"first"});
     CHECK(writer.stored().find("second") == nullptr);
 
@@ -40,8 +53,24 @@ TEST_CASE("KvWriter: a write is stored at once, and one that arrives meanwhile i
     }
     REQUIRE(writer.next_deadline() <= tick_began);
     writer.tick(tick_began);
-    loop.io().run_one_for(60s);
+    finish_store();
     CHECK(stored == std::vector<Bytes>{"first", "second"});
-    CHECK(writer.stored().key_count() == 2);
     CHECK(writer.next_deadline() == never);
 }
+
+TEST_CASE_METHOD(Writing, "KvWriter: a client can write from the reply to a refused write") {
+    put("first");
+    put("before");
+    writer.write({{""}, "value", [this](const auto& stamp) {
+                      if (!stamp)
+                          put("nested");
+                  }});
+    put("after");
+    for (int round = 0; round < 3; ++round) {
+        finish_store();
+        writer.tick(loop.now());
+    }
+    CHECK(stored == std::vector<Bytes>{"first", "before", "after", "nested"});
+}
+
+}  // namespace kv_writer_test
