@@ -267,6 +267,20 @@ TEST_CASE("Settings: a first host that is rebuilt without seeds reports no key a
     CHECK(shared.settings.get(0, "key") == "value");
 }
 
+TEST_CASE(
+    "Settings: a host that restarts between a move and its first pull reports no absent key") {
+    Shared shared(2);
+    shared.put(0, "key", "value");
+    CHECK(shared.agreed("key", 1s) == "value");
+    Sim& sim = shared.sim;
+    sim.kill(1);
+    sim.config(1).kv = kv::encode_stored("", kv::Map());
+    sim.stored_snapshot(1).awaited_settings = "waiting";
+    sim.boot(1);
+    CHECK_FALSE(sim.run_until([&] { return shared.settings.get(1, "key") == "-"; }, 1min));
+    CHECK(shared.settings.get(1, "key") == "value");
+}
+
 TEST_CASE("Settings: if every copy is lost, no key counts as absent until the next write") {
     Shared shared(2);
     for (const HostId host : {0U, 1U}) {

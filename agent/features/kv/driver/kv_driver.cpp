@@ -40,8 +40,9 @@ KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCred
       knows_of_none_(snapshot.empty() ? is_founder : snapshot.awaited_settings.empty()),
       version_(core.cluster.members().index()),
       announcements_(settings_announcement_interval, settings_announcement_burst) {
-    if (std::optional<kv::Stored> stored =
-            saved.empty() ? std::nullopt : kv::decode_stored(saved)) {
+    // An empty file says only that the node has dropped another cluster's settings.
+    if (std::optional<kv::Stored> stored = kv::decode_stored(saved);
+        stored && stored->map.root() != 0) {
         map_ = std::move(stored->map);
         is_ready_ = true;
         if (credential != kv::NewCredential::None)
