@@ -209,7 +209,8 @@ def host_commands(agents: list[Any], admin: Admin) -> Iterator[Command]:
         succeeds(first, "wait", f"--member={here.name}=left", "--timeout=60s")
 
     yield Command("invite", lambda n: admin.invite(first, f"host{n}"))
-    yield Command("invite, then hosts", lambda n: succeeds(first, "hosts"), before=lambda n: admin.invite(first, f"host{n}"))
+    yield Command("invite, then hosts", lambda n: succeeds(first, "hosts"),
+                  before=lambda n: admin.invite(first, f"host{n}"))
     yield Command("evict", lambda n: first.cli("evict", f"host{n}", "--yes", f"--admin-key={admin.key}", timeout=90),
                   before=lambda n: admin.invite(first, f"host{n}"))
     yield Command("leave", lambda n: succeeds(here, "leave"), lambda n: post(here, "leave"), start)
@@ -241,7 +242,8 @@ def commands(count: int) -> Iterator[Command]:
         for number, agent in enumerate(agents):
             os.chmod(agent.config, 0o600)
             keep_in_memory(stack, data_of(agent))
-            agent.extra += [f"--consul-addr={agent.ip}", *(["--voter", f"--expect={VOTERS}"] if number < VOTERS else [])]
+            agent.extra.append(f"--consul-addr={agent.ip}")
+            agent.extra += ["--voter", f"--expect={VOTERS}"] if number < VOTERS else []
         admin = Admin(first)
         first.start()
         for agent in others:
