@@ -52,6 +52,9 @@ void KvWriter::open(const std::string& directory, NodeConfig& node) {
     node.kv = file_.open(directory);
     load_error_ = loss().empty() ? last_error() : loss();
     node.kv_was_lost = !load_error_.empty();
+    // The cluster may have got its first settings after the backup.
+    if (!directory.empty() && store::may_exist(directory + store::restored_marker))
+        node.snapshot.awaited_settings = "restored";
     if (std::optional<kv::Stored> stored =
             node.kv.empty() ? std::nullopt : kv::decode_stored(node.kv)) {
         stored_ = std::move(stored->map);

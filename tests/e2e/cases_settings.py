@@ -5,6 +5,7 @@ import shutil
 import sqlite3
 import subprocess
 
+from cases_backup import back_up, restore
 from cases_clients import built, muster
 from cases_hosts import restart
 from cases_http_socket import call, with_socket
@@ -26,12 +27,13 @@ def wait_for_value(agent, key, expected, seconds=20):
 
 
 @case(needs="muster")
-def a_first_host_knows_at_once_that_there_are_no_settings_unless_it_was_rebuilt(run):
+def a_first_host_knows_at_once_that_there_are_no_settings_unless_it_was_rebuilt_or_restored(run):
     cluster = run.cluster()
     first, second = (cluster.add("muster", data=True) for _ in range(2))
     admin = Admin(first)
     with_socket(first).start()
     check_equal(call(first, "kv-get", Key="key").get("Value"), None, "a key of a new cluster")
+    backup = back_up(first)
     admin.enrol(first, second).start()
     succeeds(first, "wait", "--members=2", "--timeout=30s")
     succeeds(first, "kv", "put", "key", "value", "--wait")
@@ -39,6 +41,9 @@ def a_first_host_knows_at_once_that_there_are_no_settings_unless_it_was_rebuilt(
         agent.kill()
     shutil.rmtree(data_of(first))
     check_equal(call(first.start(), "kv-get", 503, Key="key")["Code"], "not-joined", "the answer after a rebuild")
+    first.kill()
+    check_equal(restore(first, backup).returncode, 0, "the exit code of the restore")
+    check_equal(call(first.start(), "kv-get", 503, Key="key")["Code"], "not-joined", "the answer after a restore")
 
 
 @case(needs="muster")
@@ -134,6 +139,7 @@ def an_unreadable_file_is_named_as_the_reason_until_a_member_sends_the_settings(
     for agent, command in ((second, ("get", "key", "--default=x")), (third, ("list",))):
         error = succeeds(agent, "kv", *command, code=1).stderr
         check(f"{data_of(agent)}/kv" in error and "repair or remove" in error, error)
+        check("repair or remove" in agent.log(), "the reason in the log")
     first.start(second, third)
     for agent in (second, third):
         wait_for_value(agent, "key", "value")
