@@ -33,7 +33,7 @@ void ConsulFeed::publish(const std::vector<Bytes>& changed_keys) {
 }
 
 void ConsulFeed::post_settings(const std::vector<Bytes>& keys) {
-    const KvDriver& settings = driver_.node().feature<KvDriver>();
+    const auto& settings = driver_.node().feature<KvDriver>();
     consul::KvMailbox::Update update{
         settings.version(), settings.is_ready() ? "" : backend_.get({}).error().text, {}};
     if (std::exchange(posted_error_, update.error) == update.error && keys.empty())
