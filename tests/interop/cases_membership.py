@@ -288,6 +288,12 @@ def return_through_one_who_forgot(run, kind, end):
     check(returning.name in observe(others[0]), "and remembered by a serf")
     watching = {agent: agent.events("member-failed") for agent in cluster.of("muster") if agent is not returning}
     returning.start(forgetful)
+    if kind == "serf":
+        # A Serf agent infers a leave from a push/pull that still lists the member as left. If that leave has the time of
+        # the new join intent, it keeps the member as leaving, and a returning Serf agent never refutes that.
+        wait_until(lambda: all(agent.table()[returning.name][2] in ("alive", "leaving") for agent in cluster.running), 40,
+                   f"the return of {returning} everywhere")
+        check_equal(returning.cli("join", forgetful.ip).returncode, 0, "the exit code of a second join")
     cluster.converge(deadline=40)       # whom both copies missed has it from its next push/pull, every 15 s
     for agent, stream in watching.items():
         check(not stream.seen("member-failed"), f"{agent} took {returning} for failed when it returned")
