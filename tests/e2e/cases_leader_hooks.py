@@ -10,6 +10,7 @@ from harness.cases import case
 from harness.enrolment import form_enrolled
 from harness.recorder import hook
 from harness.services import call
+from harness.state import kept
 from harness.waiting import check, check_equal, wait_until
 
 
@@ -21,6 +22,8 @@ def two_hosts(run, on, text, then=":"):
     cluster = run.cluster()
     agents = [cluster.add("muster", name, data=True, profile="lan", config=config) for name in "ab"]
     form_enrolled(agents)
+    # A first host that crashes before it has saved its peer starts as a new host, which skips earlier events.
+    wait_until(lambda: kept(agents[0], "b", "alive"), 20, "the peer in the leader's state")
     return *agents, lambda: file.read_text().splitlines()
 
 
