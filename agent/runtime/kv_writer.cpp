@@ -134,17 +134,27 @@ void KvWriter::store(TimePoint now, Batch batch) {
     const Bytes section = kv::encode_stored(label_, batch.records);
     batch.is_whole = batch.is_whole || !file_.can_append(section);
     if (batch.is_whole)
-        file_.start_log(now, kv::encode_stored(label_, next_));
+        replace_file(now);
     else
         file_.append(now, section);
     active_ = std::move(batch);
+}
+
+// A small file is cheap to replace, and format 1 allows a downgrade even after a crash.
+void KvWriter::replace_file(TimePoint now) {
+    constexpr std::size_t max_size_without_log = std::size_t{16} * 1024;
+    const Bytes section = kv::encode_stored(label_, next_);
+    if (section.size() <= max_size_without_log)
+        file_.write(now, section);
+    else
+        file_.start_log(now, section);
 }
 
 void KvWriter::on_written(const Result<void>& result) {
     if (!active_)
         return;                                              // the write of finish()
     if (!result && !std::exchange(active_->is_whole, true))  // the file may have been removed
-        return file_.start_log(loop_.now(), kv::encode_stored(label_, next_));
+        return replace_file(loop_.now());
     Batch batch = *std::exchange(active_, std::nullopt);
     if (!result) {
         next_ = stored_;

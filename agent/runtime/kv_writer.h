@@ -1,6 +1,6 @@
 // KvWriter stores the shared settings. The node gets a local write only once it is stored, and the
 // writes that arrive during one store share the next. Received records are stored once a second,
-// or when a client waits for them. A store appends only the new records to the file.
+// or when a client waits for them. A store appends only the new records to a large file.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -65,6 +65,7 @@ private:
     void add_received(Batch& batch);
     void start(TimePoint now);
     void store(TimePoint now, Batch batch);
+    void replace_file(TimePoint now);
     void on_written(const Result<void>& result);
 
     EventLoop& loop_;

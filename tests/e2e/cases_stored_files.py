@@ -204,8 +204,6 @@ def a_backup_has_the_values_of_damaged_files_or_fails(run):
         (data_of(agent) / name).write_text("damage")
     backup = back_up(agent)
     agent.terminate()
-    check(b"release" in (data_of(agent) / "kv").read_bytes(), "the file that the stop has written again")
-    (data_of(agent) / "kv").write_text("damage")
     check("lost the shared settings" in succeeds(agent.start(), "backup", backup, code=1).stderr, "the refusal")
     agent.terminate()
     check_equal(restore(agent, backup).returncode, 0, "the restore")

@@ -24,7 +24,7 @@ def neither_a_release_nor_serf_gets_a_copy_of_a_setting_even_after_a_downgrade(r
     write("current")
     check_equal(changing.terminate(signal.SIGUSR1), 0, "the exit code")
     use(changing, release).start(other)
-    cluster.converge()
+    succeeds(changing, "wait", "--members=4", "--timeout=60s")
     write("downgraded")
     for agent in (writer, other, changing):
         check(not any(int(count) for count in agent.rejected().values()), f"{agent} rejected {agent.rejected()}")
