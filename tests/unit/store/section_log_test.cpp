@@ -30,7 +30,7 @@ TEST_CASE("SectionLog: a changed byte before the last frame is damage") {
         CHECK_FALSE(SectionLog::read("magic", frames.all.substr(0, size)));
 }
 
-TEST_CASE("SectionLog: an interrupted append of another log's bytes is no damage") {
+TEST_CASE("SectionLog: ignores an interrupted append whose section contains another log") {
     const ThreeFrames other;
     SectionLog log("magic", "own");
     Bytes content = log.add("own");
