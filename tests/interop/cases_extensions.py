@@ -2,6 +2,7 @@
 from harness.agents import BINARIES, run_in
 from harness.cases import case
 from harness.services import call, provide
+from harness.state import stored
 from harness.waiting import check, check_equal, wait_until
 
 
@@ -23,6 +24,8 @@ def serf_keeps_a_members_service_tags_while_others_fetch_its_data(run):
     owner = cluster.add("muster", data=True, config=offers(kept)).start(serf)
     before = {f"svc.{name}": "80/up" for name in kept}
     wait_until(lambda: service_tags() == before, 40, service_tags)
+    # A host that crashes before its first snapshot starts as a new host, which has no tags to keep.
+    wait_until(lambda: stored(owner, "select 1 from service_roster"), 20, "the instances in the owner's state")
     owner.kill()
     # The added instances come first, both in the file and by name.
     with open(owner.config, "w") as file:
