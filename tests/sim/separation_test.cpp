@@ -72,6 +72,37 @@ TEST_CASE("JoinGuard: a host that leaves and gets another cluster's seed does no
     CHECK(has_declined_seed(sim, has_moved ? stayer : mover) == was_seed);
 }
 
+TEST_CASE("JoinGuard: a seed that moves gives its new seeds a head start over its former members") {
+    Options options = remembering();
+    options.resolver_delay = 1500ms;
+    Sim sim{GENERATE(from_range(seeds(3))), options};
+    const Hosts own = start_group(sim, 2);
+    const HostId other = start_group(sim, 1).front();
+    leave_and_exit(sim, own[0]);
+    // The former member tries its seed one second before that has resolved its new seed.
+    sim.restart(own[1]);
+    sim.run_for(1s);
+    sim.set_seeds(own[0], {other});
+    sim.boot(own[0]);
+    sim.run_for(1min);
+    CHECK(sim.sees(other, own[0], Status::Alive));
+    check_apart(sim, own[1], other);
+}
+
+TEST_CASE("JoinGuard: hosts that have left and are each other's new seeds do not wait") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts group = start_group(sim, 3);
+    for (const HostId host : {group[1], group[2]})
+        leave_and_exit(sim, host);
+    sim.kill(group[0]);
+    sim.set_seeds(group[1], {group[2]});
+    sim.set_seeds(group[2], {group[1]});
+    sim.boot(group[1]);
+    sim.run_for(100ms);
+    sim.boot(group[2]);
+    CHECK(sim.run_until([&] { return sim.sees(group[1], group[2], Status::Alive); }, 1s));
+}
+
 TEST_CASE("JoinGuard: a host that leaves and keeps a seed finds its members without that seed") {
     Sim sim{GENERATE(from_range(seeds(3))), remembering()};
     const Hosts group = start_group(sim, 3);
