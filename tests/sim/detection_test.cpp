@@ -46,7 +46,10 @@ TEST_CASE("Detection: all report a killed member failed within the lower and upp
 TEST_CASE("Suspicion: the timeout starts at its maximum, and confirmations shorten it") {
     // Five members: k = 2, from 24 s down to 4 s (docs/protocol/memberlist.md section 8.5).
     const auto [accusers, lifetime] = GENERATE(table<HostId, Duration>({
-        {1, 24s}, {2, 11381ms}, {3, 4s}, {4, 4s},  // beyond k: no further effect
+        {1, 24s},
+        {2, 11381ms},
+        {3, 4s},
+        {4, 4s},  // beyond k: no further effect
     }));
     CAPTURE(accusers);
     Options options = lan();
