@@ -63,6 +63,9 @@ target_compile_options(muster_options INTERFACE
     # In a unity build, one source's names shadow another's. Other builds still warn.
     $<$<AND:$<CXX_COMPILER_ID:Clang>,$<BOOL:${MUSTER_UNITY}>>:-Wno-shadow>
     $<$<BOOL:${MUSTER_WERROR}>:-Werror>)
+# Without this, conda-forge's C++ library times a condition variable by the wall clock. A step back
+# would then prolong each timed wait.
+target_compile_definitions(muster_options INTERFACE _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
 if(MUSTER_SANITIZE)
     target_compile_options(muster_options INTERFACE
         -fsanitize=${MUSTER_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
