@@ -63,8 +63,7 @@ target_compile_definitions(muster_asio INTERFACE
     ASIO_STANDALONE ASIO_NO_DEPRECATED
     # Asio detects this only if a standard header was included before it. Sources that disagree
     # would free each other's memory with the wrong function.
-    ASIO_HAS_STD_ALIGNED_ALLOC=1
-    $<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT=1 ASIO_HAS_STD_COROUTINE=1>)
+    ASIO_HAS_STD_ALIGNED_ALLOC=1)
 target_link_libraries(muster_asio INTERFACE Threads::Threads)
 
 add_library(muster_msgpack INTERFACE)

@@ -22,8 +22,7 @@ Result<std::string> parse_domain(std::string_view text) {
     if (domain.ends_with('.'))
         domain.pop_back();
     if (domain.size() > max_domain_size) {
-        const std::string limit = std::to_string(max_domain_size);  // g++ 14 warns of a temporary
-        return Error{"must have at most " + limit + " characters, got " +
+        return Error{"must have at most " + std::to_string(max_domain_size) + " characters, got " +
                      std::to_string(domain.size())};
     }
     for (std::size_t start = 0; start <= domain.size();) {
