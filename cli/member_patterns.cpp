@@ -5,6 +5,7 @@
 
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/regex.h"
+#include "swim/base/ascii.h"
 #include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
 
@@ -16,7 +17,7 @@ constexpr std::array<std::string_view, 5> listed_statuses{"alive", "suspect", "l
                                                           "failed"};
 
 bool is_plain_word(std::string_view word) {
-    return std::all_of(word.begin(), word.end(), [](char c) { return c >= 'a' && c <= 'z'; });
+    return ascii::has_only(word, ascii::is_lower);
 }
 
 std::string unknown_status_error(const std::string& text) {

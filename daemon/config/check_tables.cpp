@@ -5,6 +5,7 @@
 #include "agent/features/services/http_check.h"
 #include "agent/platform/net/host_port.h"
 #include "daemon/config/table_reader.h"
+#include "swim/base/ascii.h"
 #include "swim/base/lookup.h"
 
 namespace muster {
@@ -121,8 +122,7 @@ private:
                              " printable ASCII characters without spaces (write a space as %20)");
         }
         read_text("method", spec_.method);
-        for (char& c : spec_.method)
-            c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+        spec_.method = ascii::uppercase(spec_.method);
         if (!services::is_http_method(spec_.method)) {
             fail("method", "must be a method such as GET, HEAD or POST, got '" +
                                format::printable(spec_.method) + "'");

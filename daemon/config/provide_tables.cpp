@@ -11,6 +11,7 @@
 #include "daemon/config/check_tables.h"
 #include "daemon/config/table_reader.h"
 #include "daemon/config/toml_file.h"
+#include "swim/base/ascii.h"
 
 namespace muster {
 
@@ -123,7 +124,7 @@ private:
         if (user == nullptr)
             return;
         const std::string& name = user->front();
-        if (!name.empty() && name.find_first_not_of("0123456789") == std::string::npos)
+        if (!name.empty() && ascii::has_only(name, ascii::is_digit))
             return read_number("user", spec_.uid.emplace(), 0, UINT32_MAX - 1);
         if (environment_.find_user && !has_nul(name))
             spec_.uid = environment_.find_user(name);

@@ -7,16 +7,15 @@
 
 #include "agent/features/hooks/invocation.h"
 #include "agent/platform/format/duration.h"
+#include "swim/base/ascii.h"
 
 namespace muster {
 
 namespace {
 
 bool is_valid_variable_name(std::string_view text) {
-    constexpr std::string_view allowed =
-        "0123456789_ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-    return !text.empty() && text.front() > '9' &&
-           text.find_first_not_of(allowed) == std::string_view::npos;
+    return !text.empty() && !ascii::is_digit(text.front()) &&
+           ascii::has_only(text, ascii::is_alphanumeric, "_");
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "daemon/import/serf_config.h"
 
 #include <algorithm>
-#include <cctype>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/suggest.h"
 #include "daemon/import/serf_flags.h"
+#include "swim/base/ascii.h"
 
 namespace muster {
 
@@ -171,9 +171,7 @@ private:
     }
 
     void read_key(const std::string& path, const std::string& written, const SerfJson& json) {
-        std::string key = written;  // Serf ignores case
-        std::transform(key.begin(), key.end(), key.begin(),
-                       [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+        const std::string key = ascii::lowercase(written);  // Serf ignores case
         const auto known = serf_keys().find(key);
         if (known == serf_keys().end())
             return fail(path, "unknown Serf key '" + written + "'" + serf_key_suggestion(key));

@@ -1,7 +1,6 @@
 #include "daemon/import/serf_limits.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include "agent/core/cluster/tags/muster_tag.h"
@@ -12,6 +11,7 @@
 #include "agent/platform/net/seed.h"
 #include "daemon/config/event_handler.h"
 #include "daemon/config/options.h"
+#include "swim/base/ascii.h"
 #include "swim/wire/message.h"
 
 namespace muster {
@@ -76,7 +76,7 @@ private:
             colon == std::string::npos ? std::to_string(usual_port) : text->substr(colon + 1);
         if (port.empty() || port.front() == '+')
             port.replace(0, 1, "0");
-        if (std::isalpha(static_cast<unsigned char>(port.front())) != 0) {
+        if (ascii::is_letter(port.front())) {
             note(key, "changed the port to " + std::to_string(usual_port) +
                           ", because musterd does not look up service names: set the number of '" +
                           port + "'");

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "agent/core/cluster/tags/service_tag.h"
+#include "swim/base/ascii.h"
 
 namespace muster::ring {
 namespace {
@@ -20,12 +21,8 @@ Result<void> parse_number(const std::string& text, std::uint32_t max, std::uint3
 }
 
 Result<void> parse_name(const std::string& text, Bytes& out) {
-    const auto allowed = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-               c == '-' || c == '_' || c == '.';
-    };
     if (text.empty() || text.size() > max_ring_name_size ||
-        !std::all_of(text.begin(), text.end(), allowed)) {
+        !ascii::has_only(text, ascii::is_alphanumeric, "-_.")) {
         return Error{"'" + text + "' is not valid (use 1 to " + std::to_string(max_ring_name_size) +
                      " ASCII letters, digits, '-', '_' or '.')"};
     }

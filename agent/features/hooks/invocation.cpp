@@ -11,7 +11,9 @@
 #include "agent/platform/format/encoder.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/timestamp.h"
+#include "swim/base/ascii.h"
 #include "swim/base/assert.h"
+#include "swim/base/hex.h"
 
 namespace muster::hooks {
 
@@ -46,13 +48,7 @@ private:
 std::string tag_variable(BytesView key) {
     std::string name = "SERF_TAG_";
     for (std::size_t at = 0; at < key.size();) {
-        const char c = key[at];
-        if (c >= 'a' && c <= 'z')
-            name += static_cast<char>(c - 'a' + 'A');
-        else if ((c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_')
-            name += c;
-        else
-            name += '_';
+        name += ascii::is_alphanumeric(key[at]) ? ascii::to_upper(key[at]) : '_';
         at += std::max<std::size_t>(format::utf8_length(key, at), 1);
     }
     return name;

@@ -6,6 +6,7 @@
 
 #include "agent/core/cluster/tags/service_tag.h"
 #include "agent/platform/format/input.h"
+#include "swim/base/ascii.h"
 #include "swim/base/hash.h"
 
 namespace muster::services {
@@ -20,7 +21,7 @@ Bytes hashed_name(BytesView text) {
     constexpr std::size_t max_stem_size = 16;
     Bytes stem;
     for (const char c : format::keyword(text.substr(0, max_stem_size)) + '-')
-        if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
+        if (ascii::is_lower_or_digit(c))
             stem += c;
         else if (!stem.empty() && stem.back() != '-')
             stem += '-';

@@ -4,6 +4,7 @@
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
+#include "swim/base/ascii.h"
 
 namespace muster::services {
 namespace {
@@ -20,8 +21,7 @@ bool is_header_value(std::string_view text) {
 
 // Returns true if `text` can only be the host and the port of a URL.
 bool is_url_authority(std::string_view text) {
-    return !text.empty() && format::keyword(text).find_first_not_of(
-                                "abcdefghijklmnopqrstuvwxyz0123456789.-_:[]") == std::string::npos;
+    return !text.empty() && ascii::has_only(format::trim(text), ascii::is_alphanumeric, ".-_:[]");
 }
 
 const std::string* find_header(const HttpHeaders& headers, std::string_view name) {
@@ -80,7 +80,7 @@ bool is_http_path(std::string_view path) {
 
 bool is_http_method(std::string_view method) {
     return !method.empty() && method.size() <= 32 && method != "CONNECT" &&
-           std::all_of(method.begin(), method.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
+           ascii::has_only(method, ascii::is_upper);
 }
 
 Result<void> validate_headers(const HttpHeaders& headers) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/frontends/dns/message.h"
+#include "swim/base/ascii.h"
 
 namespace muster::dns {
 
@@ -10,15 +11,13 @@ namespace {
 
 bool is_host_label(std::string_view label) {
     return !label.empty() && label.size() <= max_label_size && label.front() != '-' &&
-           label.back() != '-' &&
-           label.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") ==
-               std::string_view::npos;
+           label.back() != '-' && ascii::has_only(label, ascii::is_lower_or_digit, "-");
 }
 
 }  // namespace
 
 Result<std::string> parse_domain(std::string_view text) {
-    std::string domain = lower_case(text);
+    std::string domain = ascii::lowercase(text);
     if (domain.ends_with('.'))
         domain.pop_back();
     if (domain.size() > max_domain_size) {
@@ -39,9 +38,9 @@ Result<std::string> parse_domain(std::string_view text) {
 }
 
 Result<std::string> parse_datacenter(std::string_view text) {
-    std::string name = lower_case(text);
+    std::string name = ascii::lowercase(text);
     if (name.empty() || name.size() > max_label_size ||
-        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
+        !ascii::has_only(name, ascii::is_lower_or_digit, "-_")) {
         return Error{"must have 1 to 63 letters, digits, hyphens and underscores, got '" +
                      std::string(text) + "'"};
     }

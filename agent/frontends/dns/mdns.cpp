@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "swim/base/ascii.h"
+
 namespace muster::dns {
 
 namespace {
@@ -34,8 +36,7 @@ bool can_be_joined(const Endpoint& peer) {
 
 Result<void> check_mdns_cluster(std::string_view cluster) {
     constexpr std::size_t max_size = 57;  // with "_serf_", it fills a label
-    const bool is_plain = lower_case(cluster).find_first_not_of(
-                              "abcdefghijklmnopqrstuvwxyz0123456789-_.") == Bytes::npos;
+    const bool is_plain = ascii::has_only(cluster, ascii::is_alphanumeric, "-_.");
     if (cluster.empty() || cluster.size() > max_size || !is_plain || cluster.ends_with('.') ||
         cluster.find("..") != std::string_view::npos) {
         return Error{

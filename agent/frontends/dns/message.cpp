@@ -193,14 +193,6 @@ Bytes encode_name(const std::string& text) {
     return *std::move(name);
 }
 
-Bytes lower_case(BytesView name) {
-    Bytes folded(name);
-    for (char& c : folded)
-        if (c >= 'A' && c <= 'Z')
-            c = static_cast<char>(c - 'A' + 'a');
-    return folded;
-}
-
 void append_uint16(Bytes& out, std::size_t value) {
     out.push_back(static_cast<char>(value >> 8U));
     out.push_back(static_cast<char>(value));

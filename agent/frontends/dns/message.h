@@ -82,11 +82,9 @@ struct Record {
 // malformed message, or one with more than 32 questions and records.
 std::vector<Record> parse_records(BytesView message);
 
-// Returns the wire form of a name. REQUIRES: `text` is a valid name.
+// Returns the wire form of a name. A change of case leaves its length bytes alone, because they are
+// at most 63. REQUIRES: `text` is a valid name.
 Bytes encode_name(const std::string& text);
-// Folds ASCII letters, as DNS does to compare names. This leaves the length bytes of a wire form
-// unchanged, because they are at most 63.
-Bytes lower_case(BytesView name);
 void append_uint16(Bytes& out, std::size_t value);
 // Returns a name that refers to the one at `offset` of the message, or nullopt if a compression
 // pointer cannot reach that far.

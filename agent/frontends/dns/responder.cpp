@@ -7,6 +7,7 @@
 
 #include "agent/features/services/instance.h"
 #include "agent/frontends/dns/lookup.h"
+#include "swim/base/ascii.h"
 
 namespace muster::dns {
 
@@ -78,8 +79,8 @@ void add_soa(Section section, BytesView domain, ResponseBuilder& out) {
 
 Responder::Responder(const Config& config)
     : config_(config),
-      domain_(lower_case(encode_name(config.domain))),
-      addr_domain_(lower_case(encode_name("addr." + config.domain))),
+      domain_(ascii::lowercase(encode_name(config.domain))),
+      addr_domain_(ascii::lowercase(encode_name("addr." + config.domain))),
       random_(config.seed) {}
 
 std::optional<Response> Responder::respond(BytesView message, Transport transport,
@@ -95,7 +96,7 @@ std::optional<Response> Responder::respond(BytesView message, Transport transpor
 }
 
 Rcode Responder::answer(const Question& question, const Zone* zone, ResponseBuilder& out) {
-    const Bytes name = lower_case(question.name);
+    const Bytes name = ascii::lowercase(question.name);
     const std::optional<Labels> labels = labels_below(name, domain_);
     const bool is_internet =
         question.record_class == Class::Internet || question.record_class == Class::Any;

@@ -6,6 +6,7 @@
 #include "agent/features/services/host_address.h"
 #include "agent/features/services/section.h"
 #include "agent/frontends/dns/message.h"
+#include "swim/base/ascii.h"
 
 namespace muster::dns {
 
@@ -20,7 +21,7 @@ Bytes backwards(BytesView name) {
 // Other tags, such as Traefik's rules, get no name and so cost no memory.
 bool is_nameable_tag(BytesView tag) {
     return !tag.empty() && tag.size() <= max_label_size &&
-           tag.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == BytesView::npos;
+           ascii::has_only(tag, ascii::is_lower_or_digit, "-_.");
 }
 
 // Skips an address that equals the previous one, so sorted endpoints give no duplicates.
@@ -36,7 +37,7 @@ std::set<Bytes> nameable_tags(std::optional<BytesView> encoded) {
         services::decode_description(encoded.value_or("")).value_or(services::Description());
     std::set<Bytes> tags;
     for (const Bytes& each : description.tags)
-        if (Bytes tag = lower_case(each); is_nameable_tag(tag))
+        if (Bytes tag = ascii::lowercase(each); is_nameable_tag(tag))
             tags.insert(std::move(tag));
     return tags;
 }
@@ -114,7 +115,7 @@ void Zone::add_members() const {
     for (const services::RoutingTable::Member& member : table_->members) {
         if (member.status != cluster::Status::Left) {
             append_address(member.endpoint.plain(),
-                           names_[backwards(lower_case(member.name) + ".node")]);
+                           names_[backwards(ascii::lowercase(member.name) + ".node")]);
         }
     }
 }

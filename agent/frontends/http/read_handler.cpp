@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "agent/frontends/http/embedded_page.h"
+#include "swim/base/ascii.h"
 
 namespace muster::http {
 
@@ -104,9 +105,7 @@ void ReadHandler::serve_file(Exchange& exchange) const {
                              : path == description ? "openapi.yaml"
                                                    : path.substr(1);
     const bool plain =
-        !name.empty() && name[0] != '.' && std::all_of(name.begin(), name.end(), [](char c) {
-            return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
-        });
+        !name.empty() && name[0] != '.' && ascii::has_only(name, ascii::is_lower_or_digit, ".-");
     const std::string_view type = plain ? content_type_of(name) : std::string_view();
     const bool is_embedded = files_.empty();
     const Owned<evbuffer> body(evbuffer_new());

@@ -1,9 +1,11 @@
 #include "agent/frontends/http/services.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "agent/platform/format/encoder.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/ascii.h"
 
 namespace muster::http {
 
@@ -19,11 +21,8 @@ BytesView tag_value(const api::InstanceInfo& instance, BytesView key) {
 
 // Prometheus rejects the whole response if one label's name has any other character.
 std::string to_label_name(BytesView key) {
-    const auto is_invalid = [](char c) {
-        return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9');
-    };
     std::string name(key);
-    std::replace_if(name.begin(), name.end(), is_invalid, '_');
+    std::ranges::replace_if(name, std::not_fn(ascii::is_alphanumeric), '_');
     return name;
 }
 

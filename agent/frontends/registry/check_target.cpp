@@ -8,6 +8,8 @@
 #include "agent/features/services/http_check.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
+#include "swim/base/ascii.h"
+#include "swim/base/percent.h"
 
 namespace muster::registry {
 namespace {
@@ -48,10 +50,8 @@ void add_basic_authorization(BytesView credentials, services::HttpHeaders& heade
 
 bool is_dns_name(BytesView text) {
     constexpr std::size_t max_size = 253;
-    const std::string name = format::keyword(text);
-    return name.size() == text.size() && name.size() <= max_size &&
-           name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_") == std::string::npos &&
-           name.find_first_not_of("0123456789.") != std::string::npos;
+    return text.size() <= max_size && ascii::has_only(text, ascii::is_alphanumeric, ".-_") &&
+           !ascii::has_only(text, ascii::is_digit, ".");
 }
 
 Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,

@@ -11,6 +11,7 @@
 #include "agent/frontends/registry/check_target.h"
 #include "agent/frontends/registry/object_reader.h"
 #include "agent/platform/format/input.h"
+#include "swim/base/ascii.h"
 
 namespace muster::registry {
 namespace {
@@ -55,8 +56,7 @@ Result<void> set_http_request(const api::RegisteredCheck& check, CheckSpec& out)
         return result;
     if (!check.method.empty())
         out.method = check.method;
-    for (char& c : out.method)
-        c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    out.method = ascii::uppercase(out.method);
     if (!services::is_http_method(out.method))
         return Error{"Method must be a word such as GET or HEAD, got " + excerpt(check.method)};
     if (out.tls) {

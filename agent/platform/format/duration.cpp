@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "agent/platform/format/input.h"
+#include "swim/base/ascii.h"
 
 namespace muster::format {
 
@@ -49,10 +50,6 @@ const Unit* find_unit(std::string_view text) {
     return nullptr;
 }
 
-bool is_digit(char c) {
-    return c >= '0' && c <= '9';
-}
-
 // Parses one NUMBER UNIT pair and removes it from the front of `text`. Uses integer arithmetic to
 // avoid rounding errors.
 bool parse_component(std::string_view& text, std::int64_t& nanoseconds) {
@@ -62,14 +59,14 @@ bool parse_component(std::string_view& text, std::int64_t& nanoseconds) {
     std::int64_t fraction_scale = 1;
     std::size_t digits = 0;
     std::size_t at = 0;
-    for (; at < text.size() && is_digit(text[at]); ++at, ++digits) {
+    for (; at < text.size() && ascii::is_digit(text[at]); ++at, ++digits) {
         const std::int64_t digit = text[at] - '0';
         if (integer_part > (max - digit) / 10)
             return false;
         integer_part = integer_part * 10 + digit;
     }
     if (at < text.size() && text[at] == '.') {
-        for (++at; at < text.size() && is_digit(text[at]); ++at, ++digits) {
+        for (++at; at < text.size() && ascii::is_digit(text[at]); ++at, ++digits) {
             if (fraction_scale > 100'000)
                 return false;  // at most six decimals, so that the product below cannot overflow
             fraction = fraction * 10 + (text[at] - '0');
@@ -94,7 +91,7 @@ Error malformed_duration(std::string_view text) {
     const std::string_view value = trim(text);
     const std::string_view unit =
         trim(value.substr(std::min(value.find_first_not_of("0123456789."), value.size())));
-    const bool has_number = !value.empty() && is_digit(value.front());
+    const bool has_number = !value.empty() && ascii::is_digit(value.front());
     const char* const cause = has_number && unit.empty()  ? ": it has no unit"
                               : has_number && unit == "M" ? ": M could mean minutes or months"
                                                           : "";

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <limits>
 
+#include "swim/base/ascii.h"
+
 namespace muster::format {
 
 namespace {
@@ -39,11 +41,7 @@ std::string_view trim(std::string_view text) {
 }
 
 std::string keyword(std::string_view text) {
-    std::string word(trim(text));
-    for (char& c : word)
-        if (c >= 'A' && c <= 'Z')
-            c = static_cast<char>(c - 'A' + 'a');
-    return word;
+    return ascii::lowercase(trim(text));
 }
 
 std::vector<std::string> split_list(std::string_view text) {

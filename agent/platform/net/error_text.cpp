@@ -1,5 +1,7 @@
 #include "agent/platform/net/error_text.h"
 
+#include "swim/base/ascii.h"
+
 namespace muster::net {
 
 namespace {
@@ -7,8 +9,8 @@ namespace {
 // Returns the system's message with its first letter in lower case, for use within a sentence.
 std::string lowercase_message(const std::error_code& error) {
     std::string text = error.message();
-    if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z')
-        text[0] = static_cast<char>(text[0] - 'A' + 'a');
+    if (!text.empty())
+        text[0] = ascii::to_lower(text[0]);
     return text;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "swim/base/ascii.h"
+
 namespace muster::net {
 
 namespace {
@@ -11,7 +13,7 @@ constexpr std::size_t max_host_name = 253;  // RFC 1035 section 2.3.4, as text
 
 // getaddrinfo would read "7946" or "10.0.1" as an abbreviated IPv4 address.
 bool is_numeric(std::string_view host) {
-    return host.find_first_not_of("0123456789.") == std::string_view::npos;
+    return ascii::has_only(host, ascii::is_digit, ".");
 }
 
 }  // namespace
@@ -47,18 +49,12 @@ Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_po
                          "' is not a port (a number from 0 to 65535 is expected)"};
         }
     }
-    std::string name(host);
-    for (char& c : name)
-        c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    return HostPort{Endpoint().with_port(port), name};
+    return HostPort{Endpoint().with_port(port), ascii::lowercase(host)};
 }
 
 bool is_host_name(std::string_view text) {
     return !text.empty() && text.size() <= max_host_name &&
-           std::all_of(text.begin(), text.end(), [](char c) {
-               return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                      c == '.' || c == '-' || c == '_';
-           });
+           ascii::has_only(text, ascii::is_alphanumeric, ".-_");
 }
 
 }  // namespace muster::net

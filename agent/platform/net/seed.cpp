@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "agent/platform/net/host_port.h"
+#include "swim/base/ascii.h"
 
 namespace muster::net {
 
@@ -63,8 +64,7 @@ Result<void> check_not_subnet(std::string_view text) {
         return {};
     const std::string_view rest = text.substr(slash + 1);
     const std::string_view mask = rest.substr(0, rest.rfind(':'));
-    const bool is_length =
-        !mask.empty() && mask.find_first_not_of("0123456789") == std::string_view::npos;
+    const bool is_length = !mask.empty() && ascii::has_only(mask, ascii::is_digit);
     if (!is_length && !mask.starts_with("255."))
         return {};
     return Error{"a subnet is not a seed (give a member's address, or use musterd --discover)"};

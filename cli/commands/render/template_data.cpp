@@ -7,6 +7,7 @@
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/features/data/tag.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/ascii.h"
 #include "swim/base/hash.h"
 
 namespace muster::cli {
@@ -31,8 +32,7 @@ bool is_inert_character(BytesView character, Escaping escaping) {
         return c >= ' ' && c <= '~' && BytesView("\"'`\\{}$%").find(c) == BytesView::npos;
     if (c == ',')
         return escaping != Escaping::Item;
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           BytesView("._-:/+=@").find(c) != BytesView::npos;
+    return ascii::is_alphanumeric(c) || BytesView("._-:/+=@").find(c) != BytesView::npos;
 }
 
 std::string json_escaped(BytesView text) {

@@ -8,18 +8,13 @@
 
 #include "agent/platform/format/escape.h"
 #include "cli/user_tags.h"
+#include "swim/base/ascii.h"
 
 namespace muster::cli {
 
 namespace {
 
 constexpr std::int64_t day_ns = std::chrono::nanoseconds(std::chrono::hours(24)).count();
-
-std::string lower(std::string text) {
-    std::transform(text.begin(), text.end(), text.begin(),
-                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-    return text;
-}
 
 std::vector<std::string> split_filter(std::string_view text) {
     std::vector<std::string> words(1);
@@ -44,7 +39,7 @@ bool matches_filter(const MemberRow& row, const std::vector<std::string>& words)
         text += "\n" + instance + " failing";
     for (const std::string& tag : tag_texts(member))
         text += "\n" + tag;
-    text = lower(std::move(text));
+    text = ascii::lowercase(text);
     return std::all_of(words.begin(), words.end(), [&](const std::string& word) {
         return text.find(word) != std::string::npos;
     });
@@ -101,7 +96,7 @@ std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::i
         coordinates.emplace(name, &coordinate);
     const auto own = coordinates.find(model.coordinates.self);
     const std::map<Bytes, unsigned> failures = model.history.failures(now_ns - day_ns);
-    const std::vector<std::string> words = split_filter(lower(ui.filter));
+    const std::vector<std::string> words = split_filter(ascii::lowercase(ui.filter));
     std::map<Bytes, std::vector<Bytes>> failing = model.failing_instances();
     std::vector<MemberRow> rows;
     for (const api::MemberInfo& member : model.members.members) {

@@ -1,6 +1,7 @@
 # memberlist's wire format.
 muster_test(swim_wire_tests
     allocation_test.cpp
+    base_test.cpp
     codec_test.cpp
     crc32_test.cpp
     endpoint_test.cpp

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/ascii.h"
 
 namespace muster::cluster {
 namespace {
@@ -32,11 +33,8 @@ std::vector<BytesView> split_at_slashes(BytesView text) {
 }  // namespace
 
 bool is_service_name(BytesView text) {
-    const auto is_allowed = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
-    };
     return !text.empty() && text.size() <= max_service_name_size && text.front() != '-' &&
-           text.back() != '-' && std::all_of(text.begin(), text.end(), is_allowed);
+           text.back() != '-' && ascii::has_only(text, ascii::is_lower_or_digit, "-");
 }
 
 Result<void> validate_service_name(BytesView text, std::string_view what) {

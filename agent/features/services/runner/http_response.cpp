@@ -8,6 +8,7 @@
 
 #include "agent/features/services/http_check.h"
 #include "agent/features/services/http_redirect.h"
+#include "swim/base/ascii.h"
 
 namespace muster::services {
 namespace {
@@ -21,7 +22,7 @@ BytesView status_code_of(BytesView line) {
         return {};
     const BytesView rest = line.substr(space + 1);
     const BytesView code = rest.substr(0, rest.find(' '));
-    const bool is_number = code.find_first_not_of("0123456789") == BytesView::npos;
+    const bool is_number = ascii::has_only(code, ascii::is_digit);
     return code.size() == 3 && is_number ? code : BytesView();
 }
 

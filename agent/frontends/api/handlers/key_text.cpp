@@ -3,6 +3,7 @@
 #include <string>
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/ascii.h"
 
 namespace muster::api {
 
@@ -13,8 +14,7 @@ bool is_line_break(char c) {
 }
 
 bool is_base64_digit(char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' ||
-           c == '/';
+    return ascii::is_alphanumeric(c) || c == '+' || c == '/';
 }
 
 // Returns the offset that Serf reports for invalid base64. That is the first misplaced byte, a

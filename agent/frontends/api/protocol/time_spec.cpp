@@ -8,6 +8,7 @@
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/timestamp.h"
+#include "swim/base/ascii.h"
 
 namespace muster::api {
 
@@ -24,9 +25,7 @@ public:
     // Reads a number with exactly this many digits.
     bool number(std::size_t digits, int& out) {
         const std::string_view part = rest_.substr(0, digits);
-        const bool all = part.size() == digits && std::all_of(part.begin(), part.end(), [](char c) {
-                             return c >= '0' && c <= '9';
-                         });
+        const bool all = part.size() == digits && ascii::has_only(part, ascii::is_digit);
         if (all) {
             std::from_chars(part.data(), part.data() + digits, out);
             rest_.remove_prefix(digits);
@@ -52,7 +51,7 @@ public:
     bool fraction(std::int64_t& out) {
         std::int64_t unit = second;
         bool any = false;
-        while (!rest_.empty() && rest_.front() >= '0' && rest_.front() <= '9') {
+        while (!rest_.empty() && ascii::is_digit(rest_.front())) {
             unit /= 10;
             out += unit * (rest_.front() - '0');
             rest_.remove_prefix(1);

@@ -1,12 +1,12 @@
 #include "agent/frontends/api/server/rpc_session.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include "agent/frontends/api/protocol/errors.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/suggest.h"
+#include "swim/base/ascii.h"
 #include "swim/base/lookup.h"
 
 namespace muster::api {
@@ -125,12 +125,8 @@ struct RpcSession::Commands {
         RpcSession& session = session_of(call);
         const bool is_default = session.extended() && request.level.empty();
         const auto level = is_default ? LogLevel::Info : parse_log_level(request.level);
-        if (!level) {
-            std::string error = "Unknown log level: ";  // Serf's text
-            for (const char c : request.level)
-                error += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-            return call.fail(error);
-        }
+        if (!level)  // Serf's text
+            return call.fail("Unknown log level: " + ascii::uppercase(request.level));
         if (const auto error = session.subscriptions_.add_monitor(call.header().seq, *level))
             return call.fail(*error);
         call.reply();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/frontends/api/protocol/errors.h"
+#include "swim/base/ascii.h"
 
 namespace muster::api {
 
@@ -38,11 +39,10 @@ bool admit_record(std::uint64_t seq, std::uint64_t& lost, format::Encoding encod
 }  // namespace
 
 std::optional<LogLevel> parse_log_level(std::string_view name) {
-    const auto equal = [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; };
+    const std::string wanted = ascii::lowercase(name);
     for (const LogLevel level :
          {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err}) {
-        const std::string_view known = log_level_name(level);
-        if (std::equal(name.begin(), name.end(), known.begin(), known.end(), equal))
+        if (wanted == log_level_name(level))
             return level;
     }
     return std::nullopt;
