@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "agent/features/hooks/invocation.h"
 #include "agent/platform/format/duration.h"
 #include "swim/base/ascii.h"
+#include "swim/base/integers.h"
 
 namespace muster {
 
@@ -97,9 +97,8 @@ std::optional<std::uint64_t> TableReader::number_of(std::string_view key, std::u
     if (values == nullptr)
         return std::nullopt;
     const std::string& text = values->front();
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error == std::errc{} && end == text.data() + text.size() && number >= min && number <= max)
+    const auto number = parse_integer<std::uint64_t>(text);
+    if (number && *number >= min && *number <= max)
         return number;
     fail(key, fmt::format("must be an integer from {} to {}, got '{}'", min, max, text));
     return std::nullopt;

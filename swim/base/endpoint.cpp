@@ -3,9 +3,9 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "swim/base/assert.h"
+#include "swim/base/integers.h"
 
 namespace muster {
 
@@ -26,15 +26,6 @@ Error bad_address(std::string_view text) {
 Error bad_port(std::string_view port, std::string_view text) {
     return {"'" + std::string(port) + "' in '" + std::string(text) +
             "' is not a port (a number from 0 to 65535 is expected)"};
-}
-
-std::optional<std::uint16_t> parse_port(std::string_view text) {
-    std::uint16_t port = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, port);
-    if (text.empty() || error != std::errc() || stop != end)
-        return std::nullopt;
-    return port;
 }
 
 }  // namespace
@@ -91,7 +82,7 @@ Result<Endpoint> Endpoint::parse(std::string_view text, std::uint16_t default_po
     }
     endpoint.port_ = default_port;
     if (has_port) {
-        const auto port = parse_port(port_text);
+        const auto port = parse_integer<std::uint16_t>(port_text);
         if (!port)
             return bad_port(port_text, text);
         endpoint.port_ = *port;

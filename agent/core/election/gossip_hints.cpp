@@ -1,8 +1,10 @@
 #include "agent/core/election/gossip_hints.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "swim/base/hex.h"
+#include "swim/base/integers.h"
 
 namespace muster::election {
 
@@ -14,12 +16,13 @@ template <class T>
 bool read_number(BytesView& text, char letter, std::size_t max_digits, int base, T& value) {
     if (text.empty() || text.front() != letter)
         return false;
-    const char* begin = text.data() + 1;
-    const char* end = begin + std::min(max_digits, text.size() - 1);
-    const auto [stopped, error] = std::from_chars(begin, end, value, base);
-    if (error != std::errc{})
+    const BytesView digits = text.substr(1, max_digits);
+    BytesView rest = digits;
+    const std::optional<T> number = take_integer<T>(rest, base);
+    if (!number)
         return false;
-    text.remove_prefix(static_cast<std::size_t>(stopped - text.data()));
+    value = *number;
+    text.remove_prefix(1 + digits.size() - rest.size());
     return true;
 }
 

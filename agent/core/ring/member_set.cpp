@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "agent/core/ring/hash.h"
+#include "swim/base/hex.h"
+#include "swim/base/integers.h"
 
 namespace muster::ring {
 namespace {
@@ -51,15 +53,8 @@ const char* to_string(Algorithm algorithm) {
 }
 
 std::optional<std::uint32_t> parse_weight(BytesView text) {
-    if (text.empty() || text.size() > 3)
-        return std::nullopt;
-    std::uint32_t weight = 0;
-    for (const char c : text) {
-        if (c < '0' || c > '9')
-            return std::nullopt;
-        weight = weight * 10 + static_cast<std::uint32_t>(c - '0');
-    }
-    return weight <= max_weight ? std::optional(weight) : std::nullopt;
+    const auto weight = parse_integer<std::uint32_t>(text);
+    return text.size() <= 3 && weight <= max_weight ? weight : std::nullopt;
 }
 
 Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& tag_names,

@@ -1,18 +1,17 @@
 #include "agent/core/ring/settings.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "agent/core/cluster/tags/service_tag.h"
 #include "swim/base/ascii.h"
+#include "swim/base/integers.h"
 
 namespace muster::ring {
 namespace {
 
 Result<void> parse_number(const std::string& text, std::uint32_t max, std::uint32_t& out) {
-    std::uint32_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > max) {
+    const std::uint32_t number = parse_integer<std::uint32_t>(text).value_or(0);
+    if (number < 1 || number > max) {
         return Error{"'" + text + "' is not valid (use an integer from 1 to " +
                      std::to_string(max) + ")"};
     }

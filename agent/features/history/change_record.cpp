@@ -1,12 +1,12 @@
 #include "agent/features/history/change_record.h"
 
-#include <charconv>
 #include <limits>
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/core/ring/member_set.h"
 #include "agent/features/history/marks.h"
 #include "agent/features/history/ring_diff.h"
 #include "agent/platform/format/timestamp.h"
+#include "swim/base/integers.h"
 
 namespace muster::history {
 
@@ -195,9 +195,7 @@ Bytes encoded_tags(const format::TextMap& tags) {
 }
 
 std::uint64_t parse_fingerprint(BytesView digits) {
-    std::uint64_t fingerprint = 0;
-    std::from_chars(digits.data(), digits.data() + digits.size(), fingerprint, 16);
-    return fingerprint;
+    return leading_integer<std::uint64_t>(digits, 16).value_or(0);
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
 #include "agent/features/history/ring_diff.h"
 
-#include <charconv>
 #include <string>
 
 #include "agent/core/ring/member_set.h"
+#include "swim/base/integers.h"
 
 namespace muster::history {
 
@@ -70,7 +70,7 @@ RingDiff decode_ring_diff(const std::vector<Bytes>& entries) {
         else if (entry.starts_with(updated_prefix))
             diff.updated.push_back(entry.substr(1));
         else if (entry.starts_with(omitted_prefix))
-            std::from_chars(entry.data() + 1, entry.data() + entry.size(), diff.omitted);
+            diff.omitted = leading_integer<std::uint64_t>(entry.substr(1)).value_or(diff.omitted);
     return diff;
 }
 

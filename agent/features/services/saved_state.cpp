@@ -1,7 +1,8 @@
 #include "agent/features/services/saved_state.h"
 
-#include <charconv>
 #include <utility>
+
+#include "swim/base/integers.h"
 
 namespace muster::services {
 
@@ -20,10 +21,7 @@ std::optional<std::uint8_t> counter_from_tags(const cluster::Tags& announced) {
     const auto found = announced.find(cluster::service_counter_tag_name);
     if (found == announced.end())
         return std::nullopt;
-    const char* const end = found->second.data() + found->second.size();
-    std::uint8_t counter = 0;
-    const auto [stop, error] = std::from_chars(found->second.data(), end, counter, 16);
-    return error == std::errc() && stop == end ? std::optional(counter) : std::nullopt;
+    return parse_integer<std::uint8_t>(found->second, 16);
 }
 
 bool is_same_boot(const ClockReading& earlier, const ClockReading& later) {

@@ -1,9 +1,9 @@
 #include "agent/features/services/target_limit.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/integers.h"
 
 namespace muster::services {
 
@@ -18,10 +18,10 @@ Result<IpNetwork> IpNetwork::parse(std::string_view text) {
     IpNetwork network{parsed->plain(), bits};
     if (slash == std::string_view::npos)
         return network;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data() + slash + 1, end, network.prefix_length);
-    if (error != std::errc() || stop != end || network.prefix_length > bits)
+    const auto length = parse_integer<unsigned>(text.substr(slash + 1));
+    if (!length || *length > bits)
         return invalid;
+    network.prefix_length = *length;
     return network;
 }
 

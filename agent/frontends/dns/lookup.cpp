@@ -1,9 +1,9 @@
 #include "agent/frontends/dns/lookup.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "agent/features/services/foreign_name.h"
+#include "swim/base/integers.h"
 
 namespace muster::dns {
 
@@ -15,10 +15,10 @@ std::optional<Endpoint> parse_address_label(BytesView label) {
         return std::nullopt;
     Bytes ip;
     for (; !label.empty(); label.remove_prefix(2)) {
-        std::uint8_t byte = 0;
-        if (std::from_chars(label.data(), label.data() + 2, byte, 16).ptr != label.data() + 2)
+        const auto byte = parse_integer<std::uint8_t>(label.substr(0, 2), 16);
+        if (!byte)
             return std::nullopt;
-        ip.push_back(static_cast<char>(byte));
+        ip.push_back(static_cast<char>(*byte));
     }
     return Endpoint::from_bytes(ip, 0);
 }

@@ -1,6 +1,6 @@
 #include "agent/frontends/http/embedded_page.h"
 
-#include <charconv>
+#include "swim/base/integers.h"
 
 namespace muster::http {
 
@@ -8,8 +8,7 @@ std::optional<std::string_view> find_in_archive(std::string_view archive, std::s
     while (!archive.empty()) {
         const std::string_view line = archive.substr(0, archive.find('\n'));
         const std::size_t space = line.rfind(' ');
-        std::size_t size = 0;
-        std::from_chars(line.data() + space + 1, line.data() + line.size(), size);
+        const std::size_t size = parse_integer<std::size_t>(line.substr(space + 1)).value_or(0);
         archive.remove_prefix(line.size() + 1);
         if (line.substr(0, space) == name)
             return archive.substr(0, size);

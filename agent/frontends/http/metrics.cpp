@@ -1,12 +1,12 @@
 #include "agent/frontends/http/metrics.h"
 
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <string_view>
 #include <utility>
 
 #include "agent/platform/format/duration.h"
+#include "swim/base/integers.h"
 #include "swim/probe_counts.h"
 #include "swim/wire/message_counts.h"
 
@@ -201,11 +201,10 @@ void per_key(const MetricsInput& input, std::string_view section, std::string_vi
 // Exports the low 48 bits of a hex fingerprint, because a gauge holds only 53 bits exactly.
 void fingerprint(std::string_view digits, MetricsText::Labels labels, MetricsText& out) {
     constexpr std::size_t hex_digits = 12;
-    std::uint64_t value = 0;
     if (digits.size() < hex_digits)
         return;
     digits.remove_prefix(digits.size() - hex_digits);
-    std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
+    const std::uint64_t value = leading_integer<std::uint64_t>(digits, 16).value_or(0);
     out.sample(static_cast<double>(value), labels);
 }
 

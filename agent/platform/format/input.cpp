@@ -1,24 +1,16 @@
 #include "agent/platform/format/input.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include "swim/base/ascii.h"
+#include "swim/base/integers.h"
 
 namespace muster::format {
 
 namespace {
 
 constexpr std::string_view white_space = " \t\r\n";
-
-std::optional<std::uint64_t> parse_digits(std::string_view text, int base = 10) {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-    if (error != std::errc{} || end != text.data() + text.size())
-        return std::nullopt;
-    return number;
-}
 
 // Returns the number of bytes in a lower-case unit, or nullopt if the unit is unknown.
 std::optional<std::uint64_t> size_unit(std::string_view unit) {
@@ -82,7 +74,7 @@ std::optional<bool> parse_bool(std::string_view text) {
 }
 
 std::optional<std::uint64_t> parse_uint(std::string_view text) {
-    return parse_digits(trim(text));
+    return parse_integer<std::uint64_t>(trim(text));
 }
 
 std::optional<std::uint64_t> parse_size(std::string_view text) {
@@ -90,7 +82,8 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
     const std::string_view number = text.substr(0, text.find_first_not_of("0123456789."));
     const std::size_t point = number.find('.');
     const std::optional<std::uint64_t> unit = size_unit(keyword(text.substr(number.size())));
-    const std::optional<std::uint64_t> whole = parse_digits(number.substr(0, point));
+    const std::optional<std::uint64_t> whole =
+        parse_integer<std::uint64_t>(number.substr(0, point));
     if (!unit || !whole || *whole > std::numeric_limits<std::uint64_t>::max() / *unit)
         return std::nullopt;
     if (point == std::string_view::npos)
@@ -98,7 +91,7 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
     // Without a unit, the point in "65.536" is a thousands separator or a mistake.
     constexpr std::size_t max_decimals = 6;  // so that the product below cannot overflow
     const std::string_view decimals = number.substr(point + 1);
-    const std::optional<std::uint64_t> fraction = parse_digits(decimals);
+    const std::optional<std::uint64_t> fraction = parse_integer<std::uint64_t>(decimals);
     if (!fraction || *unit == 1 || decimals.size() > max_decimals)
         return std::nullopt;
     std::uint64_t bytes = *fraction * *unit;
@@ -118,8 +111,8 @@ std::string pair_list_warning(std::string_view text) {
 
 std::string octal_warning(std::string_view text) {
     text = trim(text);
-    const std::optional<std::uint64_t> octal = parse_digits(text, 8);
-    if (!text.starts_with('0') || !octal || octal == parse_digits(text))
+    const std::optional<std::uint64_t> octal = parse_integer<std::uint64_t>(text, 8);
+    if (!text.starts_with('0') || !octal || octal == parse_integer<std::uint64_t>(text))
         return {};
     return "'" + std::string(text) + "' is read as the octal number " + std::to_string(*octal) +
            " (remove the leading zero for a decimal number)";

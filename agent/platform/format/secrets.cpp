@@ -3,10 +3,10 @@
 #include "agent/platform/format/secrets.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "agent/platform/format/input.h"
+#include "swim/base/integers.h"
 
 namespace muster::format {
 
@@ -24,11 +24,10 @@ bool is_quoting(char c) {
 // Decodes what follows a backslash in $'...'. Returns the byte, and how much of `text` spells it.
 // REQUIRES: `text` is not empty.
 std::pair<char, std::size_t> decode_shell_escape(BytesView text) {
-    unsigned octal = 0;
-    const char* const digits = text.data();
-    const auto parsed = std::from_chars(digits, digits + text.substr(0, 3).size(), octal, 8);
-    if (parsed.ptr != digits)
-        return {static_cast<char>(octal), static_cast<std::size_t>(parsed.ptr - digits)};
+    const BytesView digits = text.substr(0, 3);
+    BytesView rest = digits;
+    if (const auto octal = take_integer<unsigned>(rest, 8))
+        return {static_cast<char>(*octal), digits.size() - rest.size()};
     const std::size_t letter = shell_escape_letters.find(text.front());
     return {letter == BytesView::npos ? text.front() : shell_escape_values[letter], 1};
 }

@@ -1,9 +1,9 @@
 #include "agent/platform/net/host_port.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "swim/base/ascii.h"
+#include "swim/base/integers.h"
 
 namespace muster::net {
 
@@ -42,12 +42,12 @@ Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_po
     std::uint16_t port = default_port;
     if (has_port) {
         const std::string_view digits = text.substr(colon + 1);
-        const char* const last = digits.data() + digits.size();
-        const auto [end, error] = std::from_chars(digits.data(), last, port);
-        if (error != std::errc{} || end != last || is_ip) {
+        const auto number = parse_integer<std::uint16_t>(digits);
+        if (!number || is_ip) {
             return Error{"'" + std::string(digits) + "' in '" + std::string(text) +
                          "' is not a port (a number from 0 to 65535 is expected)"};
         }
+        port = *number;
     }
     return HostPort{Endpoint().with_port(port), ascii::lowercase(host)};
 }

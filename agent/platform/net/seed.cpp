@@ -1,9 +1,8 @@
 #include "agent/platform/net/seed.h"
 
-#include <charconv>
-
 #include "agent/platform/net/host_port.h"
 #include "swim/base/ascii.h"
+#include "swim/base/integers.h"
 
 namespace muster::net {
 
@@ -39,9 +38,8 @@ Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port) {
     if (const auto colon = rest.rfind(':'); colon != std::string_view::npos) {
         host = rest.substr(0, colon);
         const std::string_view port = rest.substr(colon + 1);
-        const auto [end, error] =
-            std::from_chars(port.data(), port.data() + port.size(), seed.port);
-        if (error != std::errc{} || end != port.data() + port.size() || seed.port == 0) {
+        seed.port = parse_integer<std::uint16_t>(port).value_or(0);
+        if (seed.port == 0) {
             return Error{"'" + std::string(text) + "' is not a seed: '" + std::string(port) +
                          "' is not a port (1 to 65535)"};
         }

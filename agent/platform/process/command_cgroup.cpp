@@ -6,7 +6,6 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <csignal>
 #include <fstream>
 #include <iterator>
@@ -15,6 +14,8 @@
 #include <string_view>
 #include <system_error>
 #include <vector>
+
+#include "swim/base/integers.h"
 
 namespace muster::process {
 
@@ -54,11 +55,9 @@ bool may_subdivide(const std::string& path) {
 
 // Returns true if the guard whose pid is in the cgroup's name is still running.
 bool guard_is_running(std::string_view name) {
-    pid_t guard = 0;
     name.remove_prefix(std::string_view(prefix).size());
-    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), guard);
-    return error == std::errc{} && end == name.data() + name.size() && guard > 0 &&
-           ::kill(guard, 0) == 0;
+    const pid_t guard = parse_integer<pid_t>(name).value_or(0);
+    return guard > 0 && ::kill(guard, 0) == 0;
 }
 
 // Removes the cgroups left behind by killed guards. Cgroups that are in use remain.

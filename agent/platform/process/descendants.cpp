@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
@@ -16,19 +15,12 @@
 #include <string_view>
 #include <system_error>
 
+#include "swim/base/integers.h"
 #include "swim/base/lookup.h"
 
 namespace muster::process {
 
 namespace {
-
-std::optional<pid_t> parse_pid(std::string_view text) {
-    pid_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end == text.data())
-        return std::nullopt;
-    return value;
-}
 
 // Calls `visit` with each number in a folder of /proc. Returns false if the folder cannot be read.
 template <class Visitor>
@@ -36,7 +28,7 @@ bool for_each_id(const std::string& folder, Visitor visit) {
     const std::unique_ptr<DIR, int (*)(DIR*)> entries(opendir(folder.c_str()), &closedir);
     // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
     while (const dirent* entry = entries ? readdir(entries.get()) : nullptr)
-        if (const std::optional<pid_t> id = parse_pid(entry->d_name))
+        if (const std::optional<pid_t> id = leading_integer<pid_t>(entry->d_name))
             visit(*id);
     return entries != nullptr;
 }
@@ -115,7 +107,7 @@ pid_t parent_in_stat(const std::string& stat) {
     constexpr std::size_t state = 4;  // ") S "
     if (name_end == std::string::npos || stat.size() < name_end + state)
         return 0;
-    return parse_pid(std::string_view(stat).substr(name_end + state)).value_or(0);
+    return leading_integer<pid_t>(std::string_view(stat).substr(name_end + state)).value_or(0);
 }
 
 // The main thread may have exited before the others, so its state is not enough.

@@ -5,9 +5,8 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include <charconv>
-
 #include "swim/base/errno_text.h"
+#include "swim/base/integers.h"
 
 namespace muster::process {
 
@@ -15,11 +14,8 @@ Result<User> find_user(const std::string& name) {
     std::vector<char> buffer(16 * 1024);
     passwd entry{};
     passwd* found = nullptr;
-    uid_t uid = 0;
-    const char* const end = name.data() + name.size();
-    const std::from_chars_result number = std::from_chars(name.data(), end, uid);
-    const int error = number.ec == std::errc() && number.ptr == end
-                          ? getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found)
+    const std::optional<uid_t> uid = parse_integer<uid_t>(name);
+    const int error = uid ? getpwuid_r(*uid, &entry, buffer.data(), buffer.size(), &found)
                           : getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
     if (found == nullptr) {
         return Error{error != 0 ? "cannot look up the user '" + name + "': " + errno_text(error)

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include <array>
-#include <charconv>
 
 #include "agent/storage/store/marker.h"
+#include "swim/base/integers.h"
 
 namespace muster::journal {
 
@@ -23,9 +23,7 @@ std::uint64_t HighWaterMark::read() const {
     std::array<char, mark_digits> text{};
     if (!file || ::pread(file.get(), text.data(), text.size(), 0) != ssize_t{mark_digits})
         return 0;
-    std::uint64_t next = 0;
-    const char* const end = text.data() + text.size();
-    return std::from_chars(text.data(), end, next).ptr == end ? next : 0;
+    return parse_integer<std::uint64_t>({text.data(), text.size()}).value_or(0);
 }
 
 void HighWaterMark::write(std::uint64_t next) {

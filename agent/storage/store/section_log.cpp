@@ -1,10 +1,11 @@
 #include "agent/storage/store/section_log.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
+#include "swim/base/integers.h"
 
 namespace muster::store {
 
@@ -26,8 +27,7 @@ std::optional<BytesView> take_frame(BytesView start, BytesView& rest) {
     const std::size_t newline = rest.find('\n');
     if (!rest.starts_with(start) || newline == BytesView::npos || newline < start.size())
         return std::nullopt;
-    std::size_t size = 0;
-    std::from_chars(&rest[start.size()], &rest[newline], size);
+    const std::size_t size = leading_integer<std::size_t>(rest.substr(start.size())).value_or(0);
     const BytesView section = rest.substr(newline + 1, size);
     if (rest.substr(0, newline + 1) != frame_line(start, section))
         return std::nullopt;

@@ -1,12 +1,12 @@
 #include "agent/storage/store/service_rows.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <utility>
 
 #include "agent/features/services/check.h"
+#include "swim/base/integers.h"
 
 namespace muster::store {
 
@@ -80,7 +80,7 @@ void apply_detail(SavedInstance& record, BytesView field, BytesView key, BytesVi
     if (field == "check")
         record.check_id = value;
     else if (field == "pid")
-        std::from_chars(value.data(), value.data() + value.size(), record.pid);
+        record.pid = leading_integer<std::int32_t>(value).value_or(0);
     else if (field == "host")
         record.description.host = value;
     else if (field == "tag")
@@ -97,7 +97,7 @@ void apply_override(services::SavedState& state, BytesView field, BytesView key,
     if (field == "drain" && state.drained.size() < services::max_drains)
         state.drained.push_back(*name);
     else if (field == "drain-end")
-        (void)std::from_chars(value.data(), value.data() + value.size(), state.drain_ends[*name]);
+        state.drain_ends[*name] = leading_integer<std::int64_t>(value).value_or(0);
     else if (field == "added-tag")
         state.tag_edits[*name].added.emplace_back(value);
     else if (field == "removed-tag")

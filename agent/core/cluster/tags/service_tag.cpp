@@ -1,10 +1,10 @@
 #include "agent/core/cluster/tags/service_tag.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "agent/platform/format/escape.h"
 #include "swim/base/ascii.h"
+#include "swim/base/integers.h"
 
 namespace muster::cluster {
 namespace {
@@ -13,11 +13,8 @@ constexpr BytesView service_tag_prefix = "svc.";
 
 // Parses a decimal number without a sign.
 std::optional<std::uint32_t> parse_at_most(BytesView text, std::uint32_t max) {
-    std::uint32_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, number);
-    return error == std::errc() && stop == end && number <= max ? std::optional(number)
-                                                                : std::nullopt;
+    const auto number = parse_integer<std::uint32_t>(text);
+    return number <= max ? number : std::nullopt;
 }
 
 std::vector<BytesView> split_at_slashes(BytesView text) {

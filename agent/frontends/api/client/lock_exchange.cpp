@@ -1,7 +1,9 @@
 #include "agent/frontends/api/client/lock_exchange.h"
 
-#include <charconv>
 #include <chrono>
+
+#include "swim/base/hex.h"
+#include "swim/base/integers.h"
 
 namespace muster::api {
 
@@ -40,9 +42,8 @@ locks::Reply to_holder_reply(const LockReply& read) {
     reply.place = read.place;
     reply.token = read.token;
     reply.slot = static_cast<std::uint32_t>(read.slot);
-    std::uint64_t cluster = 0;
-    std::from_chars(read.cluster.data(), read.cluster.data() + read.cluster.size(), cluster, 16);
-    reply.cluster = election::ClusterId{cluster};
+    reply.cluster =
+        election::ClusterId{leading_integer<std::uint64_t>(read.cluster, 16).value_or(0)};
     reply.ttl_ms = static_cast<std::uint32_t>(read.ttl / std::chrono::milliseconds(1));
     reply.grace_ms = static_cast<std::uint32_t>(read.grace / std::chrono::milliseconds(1));
     return reply;

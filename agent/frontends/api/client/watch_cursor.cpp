@@ -1,8 +1,9 @@
 #include "agent/frontends/api/client/watch_cursor.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "swim/base/integers.h"
 
 namespace muster::api {
 
@@ -12,16 +13,15 @@ Result<WatchCursor> WatchCursor::after(std::string_view cursor) {
         return position;
     const std::size_t colon = cursor.rfind(':');
     const std::string_view digits = cursor.substr(colon == std::string_view::npos ? 0 : colon + 1);
-    std::uint64_t seq = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), seq);
-    if (error != std::errc() || end != digits.data() + digits.size()) {
+    const auto seq = parse_integer<std::uint64_t>(digits);
+    if (!seq) {
         return Error{"invalid cursor '" + std::string(cursor) +
                      "': use a value of cursor(), a change number or an empty string"};
     }
     if (colon != std::string_view::npos)
         position.journal = cursor.substr(0, colon);
     // Requesting 0 instead of 1 starts at the oldest retained change without reporting a gap.
-    position.next = seq == 0 && colon == std::string_view::npos ? 0 : seq + 1;
+    position.next = *seq == 0 && colon == std::string_view::npos ? 0 : *seq + 1;
     return position;
 }
 

@@ -1,8 +1,10 @@
 #include "agent/frontends/api/protocol/locks.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
+
+#include "swim/base/hex.h"
+#include "swim/base/integers.h"
 
 namespace muster::api {
 
@@ -15,11 +17,10 @@ constexpr std::uint64_t max_age_ms = Duration::max() / std::chrono::milliseconds
 std::optional<election::ClusterId> parse_cluster_id(BytesView text) {
     if (text.empty())
         return election::no_cluster;
-    std::uint64_t number = 0;
-    const char* const end = text.data() + text.size();
-    if (text.size() != 16 || std::from_chars(text.data(), end, number, 16).ptr != end)
+    const auto number = parse_integer<std::uint64_t>(text, 16);
+    if (text.size() != 16 || !number)
         return std::nullopt;
-    return election::ClusterId{number};
+    return election::ClusterId{*number};
 }
 
 bool is_whole_seconds(Duration time, Duration min, Duration max) {
@@ -117,11 +118,8 @@ Result<void> JobRemoveRequest::validate() const {
 }
 
 locks::RemoveJob JobRemoveRequest::to_removal() const {
-    std::uint64_t hash = 0;
-    const char* const end = id.data() + id.size();
-    const bool is_valid =
-        id.size() == job_id_digits && std::from_chars(id.data(), end, hash, 16).ptr == end;
-    return {name, is_valid ? hash : 0, token};
+    const std::uint64_t hash = parse_integer<std::uint64_t>(id, 16).value_or(0);
+    return {name, id.size() == job_id_digits ? hash : 0, token};
 }
 
 Result<void> LocksRequest::validate() const {

@@ -1,10 +1,11 @@
 #include "agent/frontends/api/protocol/status.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/timestamp.h"
+#include "swim/base/integers.h"
+#include "swim/base/lists.h"
 #include "swim/base/shell_words.h"
 
 namespace muster::api {
@@ -19,11 +20,8 @@ const format::TextMap& section_of(const StatsReply& reply, std::string_view name
 
 // Accepts only the canonical form, so that "007" stays text.
 std::optional<std::uint64_t> as_number(std::string_view text) {
-    std::uint64_t number = 0;
-    const auto result = std::from_chars(text.data(), text.data() + text.size(), number);
-    const bool complete = result.ec == std::errc() && result.ptr == text.data() + text.size();
     const bool canonical = text.size() == 1 || !text.starts_with('0');
-    return complete && canonical ? std::optional(number) : std::nullopt;
+    return canonical ? parse_integer<std::uint64_t>(text) : std::nullopt;
 }
 
 // Returns true for names and fingerprints, which are text even if they have only digits.

@@ -1,7 +1,6 @@
 #include "agent/frontends/api/protocol/time_spec.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <string>
 
@@ -9,6 +8,7 @@
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/timestamp.h"
 #include "swim/base/ascii.h"
+#include "swim/base/integers.h"
 
 namespace muster::api {
 
@@ -27,7 +27,7 @@ public:
         const std::string_view part = rest_.substr(0, digits);
         const bool all = part.size() == digits && ascii::has_only(part, ascii::is_digit);
         if (all) {
-            std::from_chars(part.data(), part.data() + digits, out);
+            out = parse_integer<int>(part).value_or(0);
             rest_.remove_prefix(digits);
         }
         return all;
