@@ -10,6 +10,7 @@
 #include "agent/platform/format/encoder.h"
 #include "agent/sim/scenarios.h"
 #include "daemon/resident_memory.h"
+#include "swim/base/hex.h"
 
 namespace muster {
 

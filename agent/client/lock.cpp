@@ -15,6 +15,7 @@
 #include "agent/frontends/api/client/lock_exchange.h"
 #include "agent/platform/os/clock.h"
 #include "agent/platform/os/signals.h"
+#include "swim/base/hex.h"
 
 namespace muster::client {
 

@@ -14,6 +14,7 @@
 #include "agent/storage/store/host_list_file.h"
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
+#include "swim/base/hex.h"
 
 namespace muster {
 

@@ -5,6 +5,7 @@
 
 #include "agent/features/diagnostics/kv_findings.h"
 #include "agent/features/kv/driver/kv_driver.h"
+#include "swim/base/hex.h"
 
 namespace muster {
 

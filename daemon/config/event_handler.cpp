@@ -6,6 +6,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
 
 namespace muster {
 

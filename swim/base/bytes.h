@@ -15,12 +15,4 @@ constexpr std::uint8_t octet(char c) {
     return static_cast<std::uint8_t>(c);
 }
 
-// Formats `number` as 16 lowercase hex digits.
-inline Bytes hex16(std::uint64_t number) {
-    Bytes text;
-    for (unsigned shift = 64; shift > 0; shift -= 4)
-        text.push_back("0123456789abcdef"[(number >> (shift - 4)) & 15U]);
-    return text;
-}
-
 }  // namespace muster

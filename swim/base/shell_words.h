@@ -6,25 +6,25 @@
 #include <string>
 #include <string_view>
 
+#include "swim/base/ascii.h"
 #include "swim/base/bytes.h"
+#include "swim/base/hex.h"
 
 namespace muster {
 
 // Returns `text` as one word of a shell command. An ordinary name gets no quotes.
 inline std::string shell_word(BytesView text) {
     const auto is_plain = [](char c) {
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-               std::string_view("-._/:@+").find(c) != std::string_view::npos;
+        return ascii::is_alphanumeric(c) || std::string_view("-._/:@+").contains(c);
     };
     if (!text.empty() && std::all_of(text.begin(), text.end(), is_plain))
         return std::string(text);
-    constexpr std::string_view hex_digits = "0123456789abcdef";
     std::string word = "$'";
     for (const char c : text)
         if (is_plain(c))
             word += c;
         else
-            word += {'\\', 'x', hex_digits[octet(c) >> 4U], hex_digits[octet(c) & 0xfU]};
+            word += {'\\', 'x', hex_digit(octet(c) >> 4U), hex_digit(octet(c))};
     return word + "'";
 }
 

@@ -3,6 +3,7 @@
 #include <nettle/hmac.h>
 #include <nettle/sha2.h>
 
+#include "swim/base/hex.h"
 #include "swim/wire/keyring.h"
 #include "swim/wire/nettle_digest.h"
 
@@ -41,11 +42,7 @@ Bytes hmac_sha256(BytesView key, std::initializer_list<BytesView> parts) {
 }
 
 std::string key_fingerprint(BytesView key) {
-    constexpr BytesView digits = "0123456789abcdef";
-    std::string text;
-    for (const char byte : sha256({key}).substr(0, 4))
-        text += {digits[octet(byte) >> 4U], digits[octet(byte) & 15U]};
-    return text;
+    return encode_hex(sha256({key}).substr(0, 4));
 }
 
 }  // namespace muster::swim

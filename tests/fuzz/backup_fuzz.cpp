@@ -6,6 +6,7 @@
 #include "agent/storage/backup/archive.h"
 #include "swim/base/assert.h"
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
 
 using namespace muster;
 

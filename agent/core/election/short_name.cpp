@@ -2,6 +2,7 @@
 
 #include "agent/core/election/record.h"
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
 
 namespace muster::election {
 

@@ -4,6 +4,7 @@
 
 #include "agent/core/election/once.h"
 #include "agent/core/election/short_name.h"
+#include "swim/base/hex.h"
 
 namespace muster::locks {
 

@@ -7,6 +7,7 @@
 
 #include "agent/features/services/http_check.h"
 #include "agent/platform/format/input.h"
+#include "swim/base/percent.h"
 
 namespace muster::services {
 namespace {
@@ -35,9 +36,7 @@ std::string resolve_reference(std::string_view base, std::string_view reference)
         path = base.substr(0, base.find('?'));
     else if (!reference.starts_with('/'))
         path = base.substr(0, base.rfind('/', base.find('?')) + 1);
-    for (const char c : reference)
-        path += c == ' ' || octet(c) > 127 ? fmt::format("%{:02X}", octet(c)) : std::string(1, c);
-    return path;
+    return path + percent_encode(reference);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
 
 namespace muster::consul {
 
@@ -30,7 +31,7 @@ std::string node_uuid(const Bytes& name) {
     for (const char* const half : {"0", "1"}) {
         const std::uint64_t hash = xxh3_64(half + name);
         for (unsigned shift = 0; shift < 64; shift += 4)
-            id += "0123456789abcdef"[(hash >> shift) & 15U];
+            id += hex_digit(hash >> shift);
     }
     for (const std::size_t position : {8U, 13U, 18U, 23U})
         id.insert(position, 1, '-');

@@ -1,13 +1,12 @@
 #include "agent/frontends/dns/responder.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "agent/features/services/instance.h"
 #include "agent/frontends/dns/lookup.h"
 #include "swim/base/ascii.h"
+#include "swim/base/hex.h"
 
 namespace muster::dns {
 
@@ -182,7 +181,7 @@ void Responder::add_srv_records(std::vector<Zone::Target> targets, ResponseBuild
 void Responder::append_target_name(Bytes& out, const Endpoint& address) const {
     out.push_back(static_cast<char>(2 * address.ip().size()));
     for (const char byte : address.ip())
-        out += fmt::format("{:02x}", octet(byte));
+        append_hex(byte, out);
     out += addr_domain_;
 }
 

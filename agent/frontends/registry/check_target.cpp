@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "agent/features/services/http_check.h"
 #include "agent/platform/format/escape.h"
@@ -14,24 +13,8 @@
 namespace muster::registry {
 namespace {
 
-Bytes percent_decoded(BytesView text) {
-    Bytes out;
-    while (!text.empty()) {
-        std::uint8_t byte = 0;
-        const bool is_escape =
-            text[0] == '%' && text.size() >= 3 &&
-            std::from_chars(text.data() + 1, text.data() + 3, byte, 16).ptr == text.data() + 3;
-        out += is_escape ? static_cast<char>(byte) : text[0];
-        text.remove_prefix(is_escape ? 3 : 1);
-    }
-    return out;
-}
-
 std::string request_path(BytesView text) {
-    std::string path = text.starts_with('/') ? "" : "/";
-    for (const char c : text.substr(0, text.find('#')))
-        path += c == ' ' || octet(c) > 127 ? fmt::format("%{:02X}", octet(c)) : std::string(1, c);
-    return path;
+    return (text.starts_with('/') ? "" : "/") + percent_encode(text.substr(0, text.find('#')));
 }
 
 void add_basic_authorization(BytesView credentials, services::HttpHeaders& headers) {
@@ -42,7 +25,7 @@ void add_basic_authorization(BytesView credentials, services::HttpHeaders& heade
     }
     const bool has_password = credentials.find(':') != BytesView::npos;
     std::string value = "Basic ";
-    format::append_base64(percent_decoded(credentials) + (has_password ? "" : ":"), value);
+    format::append_base64(percent_decode(credentials) + (has_password ? "" : ":"), value);
     headers.emplace_back("Authorization", value);
 }
 

@@ -6,12 +6,12 @@
 #include <cstdint>
 
 #include "swim/base/base64.h"
+#include "swim/base/hex.h"
+#include "swim/base/lists.h"
 
 namespace muster::format {
 
 namespace {
-
-constexpr char hex_digits[] = "0123456789abcdef";
 
 // REQUIRES: a valid UTF-8 sequence of `length` bytes starts at `at`.
 std::uint32_t code_point(BytesView bytes, std::size_t at, std::size_t length) {
@@ -51,8 +51,7 @@ std::size_t columns_of(std::uint32_t c) {
 void append_hex_escapes(BytesView bytes, std::string& out) {
     for (const char c : bytes) {
         out += "\\x";
-        out += hex_digits[octet(c) >> 4];
-        out += hex_digits[octet(c) & 0xf];
+        append_hex(c, out);
     }
 }
 
@@ -69,7 +68,7 @@ void append_json_escape(std::uint32_t c, std::string& out) {
     }
     out += "\\u";
     for (unsigned shift = 16; shift > 0; shift -= 4)
-        out += hex_digits[(c >> (shift - 4)) & 0xf];
+        out += hex_digit(c >> (shift - 4));
 }
 
 // Returns true if `c` is escaped in JSON. Unsafe characters are included, because JSON may be

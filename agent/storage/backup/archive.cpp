@@ -4,6 +4,7 @@
 
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
 #include "swim/wire/msgpack.h"
 
 namespace muster::backup {

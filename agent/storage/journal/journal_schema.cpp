@@ -2,6 +2,7 @@
 
 #include "agent/features/history/member_snapshot.h"
 #include "agent/platform/os/random.h"
+#include "swim/base/hex.h"
 
 namespace muster::journal {
 

@@ -1,7 +1,6 @@
 #include "agent/storage/store/sqlite.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -15,6 +14,7 @@
 #include <system_error>
 
 #include "agent/storage/store/marker.h"
+#include "swim/base/percent.h"
 
 namespace muster::store {
 
@@ -162,11 +162,8 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
     } else {
         // Both forms skip locks. The directory lock keeps other writers out. `immutable` ignores
         // the log, but without it SQLite would try to create a missing one.
-        std::string quoted;
-        for (const char c : path) {
-            const bool plain = c > ' ' && c < '\x7f' && c != '%' && c != '?' && c != '#';
-            quoted += plain ? std::string(1, c) : fmt::format("%{:02x}", octet(c));
-        }
+        const std::string quoted = percent_encode(
+            path, [](char c) { return c > ' ' && c < '\x7f' && c != '%' && c != '?' && c != '#'; });
         name = "file:" + quoted + (may_exist(path + "-wal") ? "?vfs=unix-none" : "?immutable=1");
         flags |= SQLITE_OPEN_READONLY | SQLITE_OPEN_URI;
     }

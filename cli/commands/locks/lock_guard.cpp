@@ -13,6 +13,7 @@
 #include "cli/commands/locks/random_id.h"
 #include "cli/commands/locks/text.h"
 #include "cli/commands/services/errors.h"
+#include "swim/base/hex.h"
 
 namespace muster::cli {
 

@@ -9,6 +9,7 @@
 #include "agent/platform/format/escape.h"
 #include "swim/base/ascii.h"
 #include "swim/base/hash.h"
+#include "swim/base/percent.h"
 
 namespace muster::cli {
 
@@ -55,15 +56,13 @@ std::string percent_escaped(BytesView text, Escaping escaping) {
         text = trimmed;
     }
     std::string out;
-    constexpr std::string_view digits = "0123456789ABCDEF";
     for (std::size_t at = 0; at < text.size();) {
         const BytesView character = text.substr(at, format::utf8_length(text, at));
         if (!character.empty() && is_inert_character(character, escaping)) {
             out += character;
             at += character.size();
         } else {
-            const std::size_t byte = octet(text[at++]);
-            out += {'%', digits[byte / 16], digits[byte % 16]};
+            append_percent_escape(text[at++], out);
         }
     }
     return out;

@@ -5,6 +5,7 @@
 
 #include "agent/features/services/host_address.h"
 #include "agent/features/services/spec.h"
+#include "swim/base/hex.h"
 #include "tests/unit/dns/messages.h"
 #include "tests/unit/dns/sample_zone.h"
 

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "swim/base/ascii.h"
+#include "swim/base/hex.h"
 #include "swim/base/integers.h"
+#include "swim/base/percent.h"
 
 namespace muster {
 namespace {
@@ -32,6 +34,17 @@ TEST_CASE("take_integer: removes a number, and nothing else") {
     CHECK_FALSE(take_integer<std::uint8_t>(text));
     CHECK(text == " 300");
     CHECK(leading_integer<int>("7s") == 7);
+}
+
+TEST_CASE("hex: keeps leading zeros") {
+    CHECK(encode_hex(Bytes("\x00\x0a\xff", 3)) == "000aff");
+    CHECK(hex16(0xabc) == "0000000000000abc");
+}
+
+TEST_CASE("percent: a URL keeps its escapes, and a stray percent sign is text") {
+    CHECK(percent_encode("/a b%2F\xc3\xa4") == "/a%20b%2F%C3%A4");
+    CHECK(percent_decode("%2f%C3%a4+") == "/\xc3\xa4+");
+    CHECK(percent_decode("%%zz%-1%4") == "%%zz%-1%4");
 }
 
 }  // namespace

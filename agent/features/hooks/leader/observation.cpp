@@ -6,6 +6,7 @@
 #include "agent/features/history/member_snapshot.h"
 #include "agent/features/history/settings_update.h"
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
 
 namespace muster::hooks {
 

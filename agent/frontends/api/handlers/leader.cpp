@@ -7,6 +7,7 @@
 #include "agent/core/election/leader_status.h"
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/handlers/leader_holds.h"
+#include "swim/base/hex.h"
 
 namespace muster::api {
 

@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "swim/base/hash.h"
+#include "swim/base/hex.h"
 
 namespace muster::api {
 

@@ -7,6 +7,7 @@
 #include "agent/features/locks/jobs.h"
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/handlers/waiter_state.h"
+#include "swim/base/hex.h"
 
 namespace muster::api {
 

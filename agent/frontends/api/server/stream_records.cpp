@@ -6,6 +6,7 @@
 
 #include "agent/frontends/api/protocol/member_record.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/hex.h"
 #include "swim/base/lookup.h"
 
 namespace muster::api {
