@@ -5,6 +5,7 @@
 #include <numeric>
 #include <tuple>
 
+#include "swim/base/byte_order.h"
 #include "swim/base/hash.h"
 
 namespace muster::swim {
@@ -19,10 +20,8 @@ constexpr std::uint64_t rounds_ahead = 64;
 std::size_t slot_distance(std::uint64_t round, std::size_t n) {
     const std::uint64_t m = n - 1;
     std::array<char, 16> input;
-    for (unsigned i = 0; i < 8; ++i) {
-        input[i] = static_cast<char>((round / m) >> (8U * i));
-        input[8 + i] = static_cast<char>(std::uint64_t{n} >> (8U * i));
-    }
+    store_little_endian(round / m, 8, input.data());
+    store_little_endian(n, 8, input.data() + 8);
     const std::uint64_t hash = xxh3_64({input.data(), input.size()});
     std::uint64_t a = 1 + (hash & 0xFFFFFFFFU) % m;
     while (std::gcd(a, m) != 1)

@@ -11,6 +11,7 @@
 #include "agent/features/locks/driver/lock_driver.h"
 #include "agent/features/services/driver/publication.h"
 #include "agent/sim/nonces.h"
+#include "swim/base/byte_order.h"
 
 namespace muster::sim {
 
@@ -767,9 +768,8 @@ void World::perform(const Host& receiver, const cluster::IncomingQuery& query) {
 // ---- addresses: assigned in sequence from 10.0.0.1 ----
 
 Endpoint World::endpoint_of(std::uint32_t address) {
-    const std::uint32_t number = network_prefix + address + 1;
-    const std::array<char, 4> ip{static_cast<char>(number >> 24U), static_cast<char>(number >> 16U),
-                                 static_cast<char>(number >> 8U), static_cast<char>(number)};
+    std::array<char, 4> ip{};
+    store_big_endian(network_prefix + address + 1, ip.size(), ip.data());
     return *Endpoint::from_bytes(BytesView(ip.data(), ip.size()), port);
 }
 
@@ -777,9 +777,7 @@ std::optional<HostId> World::owner_of(const Endpoint& endpoint) const {
     const BytesView ip = endpoint.ip();
     if (endpoint.port() != port || !endpoint.is_ipv4())
         return std::nullopt;
-    std::uint32_t number = 0;
-    for (const char c : ip.substr(ip.size() - 4))
-        number = number << 8U | octet(c);
+    const auto number = read_big_endian<std::uint32_t>(ip.substr(ip.size() - 4));
     const std::uint32_t address = number - network_prefix - 1;
     return address < owners_.size() ? owners_[address] : std::nullopt;
 }

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "swim/base/assert.h"
+#include "swim/base/byte_order.h"
 
 namespace muster::swim {
 
@@ -35,13 +36,6 @@ constexpr Form forms[32] = {
 
 constexpr unsigned bit(Kind kind) {
     return 1U << static_cast<unsigned>(kind);
-}
-
-std::uint64_t read_number(BytesView bytes) {
-    std::uint64_t value = 0;
-    for (const char c : bytes)
-        value = value << 8U | octet(c);
-    return value;
 }
 
 // Decodes a lead byte that holds its own value or length.
@@ -137,7 +131,8 @@ bool read_head(BytesView bytes, MsgpackHead& head) {
     const Form form = forms[lead - 0xC0];
     if (bytes.size() - 1 < form.width)
         return false;
-    head = {form.kind, false, 1U + form.width, read_number(bytes.substr(1, form.width)) + form.add};
+    head = {form.kind, false, 1U + form.width,
+            read_big_endian(bytes.substr(1, form.width)) + form.add};
     if (form.kind == Kind::Negative) {
         const unsigned unused_bits = 64U - 8U * form.width;
         const auto value = static_cast<std::int64_t>(head.number << unused_bits) >> unused_bits;
@@ -330,15 +325,6 @@ bool MsgpackReader::skip() {
 // ---- Writing ----
 
 namespace {
-
-// Appends the low `width` bytes of `value`. The unrolled loop compiles to one byte swap.
-void append_big_endian(std::uint64_t value, std::size_t width, Bytes& out) {
-    std::array<char, sizeof value> bytes;
-#pragma GCC unroll 8
-    for (std::size_t i = 0; i < bytes.size(); ++i)
-        bytes[i] = static_cast<char>(value >> (8U * (bytes.size() - 1 - i)));
-    out.append(bytes.data() + bytes.size() - width, width);
-}
 
 void append_lead(unsigned lead, Bytes& out) {
     out.push_back(static_cast<char>(lead));

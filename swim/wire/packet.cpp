@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "swim/base/assert.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/lookup.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/crc32.h"
@@ -27,18 +28,6 @@ constexpr std::size_t max_retained_plaintext = std::size_t{64} * 1024;
 // dominate the cost of responding to a ping.
 constexpr std::size_t min_compressible_size = 160;
 constexpr std::size_t max_compress_header_size = 32;
-
-void store_big_endian32(std::uint32_t value, char* at) {
-    for (unsigned i = 0; i < 4; ++i)
-        at[i] = static_cast<char>(value >> (24U - 8U * i));
-}
-
-std::uint32_t read_big_endian(BytesView bytes) {
-    std::uint32_t value = 0;
-    for (const char c : bytes)
-        value = value << 8U | octet(c);
-    return value;
-}
 
 // Replaces out[from, end) with its compressed form if that is strictly smaller.
 void compress_tail(std::size_t from, Bytes& out) {
@@ -109,7 +98,7 @@ void PacketReader::decode(BytesView packet) {
     // 1.3). Anywhere deeper, type 12 is an unknown type.
     if (packet.size() >= crc_header_size &&
         octet(packet[0]) == static_cast<std::uint8_t>(MessageType::Crc)) {
-        const std::uint32_t expected_crc = read_big_endian(packet.substr(1, 4));
+        const auto expected_crc = read_big_endian<std::uint32_t>(packet.substr(1, 4));
         packet.remove_prefix(crc_header_size);
         if (crc32(packet) != expected_crc) {
             add_error(RejectReason::Crc, "crc: the checksum does not match the " +
@@ -234,10 +223,12 @@ void frame_packet(std::span<const BytesView> parts, Framing framing, Bytes& out)
     if (parts.size() > 1) {
         out.push_back(static_cast<char>(MessageType::Compound));
         out.push_back(static_cast<char>(parts.size()));
+        std::size_t at = out.size();
+        out.resize(at + 2 * parts.size());
         for (const BytesView part : parts) {
             MUSTER_ASSERT(part.size() <= 0xFFFF);
-            out.push_back(static_cast<char>(part.size() >> 8U));
-            out.push_back(static_cast<char>(part.size()));
+            store_big_endian(part.size(), 2, out.data() + at);
+            at += 2;
         }
     }
     for (const BytesView part : parts) {
@@ -247,7 +238,7 @@ void frame_packet(std::span<const BytesView> parts, Framing framing, Bytes& out)
     if (framing.compress)
         compress_tail(content, out);
     if (framing.crc)
-        store_big_endian32(crc32(BytesView(out).substr(content)), out.data() + start + 1);
+        store_big_endian(crc32(BytesView(out).substr(content)), 4, out.data() + start + 1);
 }
 
 }  // namespace muster::swim

@@ -1,6 +1,7 @@
 #include "swim/wire/repair_messages.h"
 
 #include "swim/base/assert.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/hash.h"
 #include "swim/wire/message.h"
 
@@ -30,19 +31,13 @@ MessageId message_id(BytesView message) {
 }
 
 void append_id(MessageId id, Bytes& out) {
-    for (const unsigned shift : {24U, 16U, 8U, 0U})
-        out.push_back(static_cast<char>(id >> shift));
+    append_big_endian(id, message_id_size, out);
 }
 
 void read_ids(BytesView list, MessageIds& ids) {
     ids.clear();
-    while (list.size() >= message_id_size && ids.size() < max_message_ids) {
-        MessageId id = 0;
-        for (const char byte : list.substr(0, message_id_size))
-            id = id << 8U | octet(byte);
-        ids.push_back(id);
-        list.remove_prefix(message_id_size);
-    }
+    while (list.size() >= message_id_size && ids.size() < max_message_ids)
+        ids.push_back(static_cast<MessageId>(take_big_endian(message_id_size, list)));
 }
 
 void encode(const Want& want, Bytes& out) {

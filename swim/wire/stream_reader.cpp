@@ -1,5 +1,7 @@
 #include "swim/wire/stream_reader.h"
 
+#include "swim/base/byte_order.h"
+
 namespace muster::swim {
 
 namespace {
@@ -11,10 +13,7 @@ bool is_sealed(char type) {
 }
 
 std::size_t frame_length(BytesView header) {
-    std::size_t length = 0;
-    for (const char c : header.substr(1))
-        length = length << 8U | octet(c);
-    return length;
+    return read_big_endian(header.substr(1));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "agent/core/election/hard_state.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/time.h"
 
 namespace muster::election {
@@ -16,10 +17,7 @@ class Digest {
 public:
     explicit Digest(TimePoint now) : now_(now) {}
 
-    void add(std::uint64_t number) {
-        for (unsigned i = 0; i < 8; ++i)
-            bytes_.push_back(static_cast<char>(static_cast<std::uint8_t>(number >> (8 * i))));
-    }
+    void add(std::uint64_t number) { append_little_endian(number, 8, bytes_); }
     void add(Key key) {
         add(key.term);
         add(key.index);

@@ -5,6 +5,7 @@
 
 #include "agent/core/election/field_codec.h"
 #include "swim/base/assert.h"
+#include "swim/base/byte_order.h"
 #include "swim/wire/crc32.h"
 
 namespace muster::election {
@@ -22,16 +23,12 @@ constexpr std::size_t checksum_at = slot_size - 4;
 
 template <class T>
 void put(T value, std::size_t at, Bytes& slot) {
-    for (std::size_t i = 0; i < sizeof(T); ++i)
-        slot[at + i] = static_cast<char>(static_cast<std::uint8_t>(value >> (8 * i)));
+    store_little_endian(value, sizeof(T), &slot[at]);
 }
 
 template <class T>
 T get(BytesView slot, std::size_t at) {
-    T value = 0;
-    for (std::size_t i = 0; i < sizeof(T); ++i)
-        value |= static_cast<T>(static_cast<T>(octet(slot[at + i])) << (8 * i));
-    return value;
+    return read_little_endian<T>(slot.substr(at, sizeof(T)));
 }
 
 void write_record(FieldWriter& writer, const char* key, const Record& record) {

@@ -4,6 +4,7 @@
 
 #include "agent/core/cluster/cluster.h"
 #include "agent/core/ring/hash.h"
+#include "swim/base/byte_order.h"
 #include "swim/swim.h"
 
 namespace muster {
@@ -103,11 +104,11 @@ std::uint64_t hash_alive_members(const cluster::Cluster& cluster) {
         record.clear();
         for (const BytesView part :
              {BytesView(name), member.endpoint.ip(), BytesView(member.meta)}) {
-            ring::append_u32(part.size(), record);
+            append_little_endian(part.size(), 4, record);
             record += part;
         }
-        ring::append_u16(member.endpoint.port(), record);
-        ring::append_u32(member.incarnation, record);
+        append_little_endian(member.endpoint.port(), 2, record);
+        append_little_endian(member.incarnation, 4, record);
         sum += ring::xxh3_64(record);
     }
     return sum;

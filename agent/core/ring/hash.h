@@ -11,11 +11,6 @@ namespace muster::ring {
 
 using muster::xxh3_64;
 
-// Each function appends `value` in little-endian order.
-void append_u16(std::uint64_t value, Bytes& out);
-void append_u32(std::uint64_t value, Bytes& out);
-void append_u64(std::uint64_t value, Bytes& out);
-
 // Computes XXH3(prefix || u32le(j)) for many values of j without copying the prefix each time.
 class HashSeries {
 public:

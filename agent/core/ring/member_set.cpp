@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/core/ring/hash.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/hex.h"
 #include "swim/base/integers.h"
 
@@ -34,13 +35,13 @@ void normalize(std::vector<Member>& members) {
 std::uint64_t fingerprint_of(const Placement& placement, const std::vector<Member>& members) {
     Bytes input = "muster-ring-1\n";
     input.push_back(static_cast<char>(placement.algorithm));
-    append_u32(placement.vnodes, input);
-    append_u32(members.size(), input);
+    append_little_endian(placement.vnodes, 4, input);
+    append_little_endian(members.size(), 4, input);
     for (const Member& member : members) {
-        append_u16(member.name.size(), input);
+        append_little_endian(member.name.size(), 2, input);
         input += member.name;
-        append_u32(member.weight, input);
-        append_u16(member.zone.size(), input);
+        append_little_endian(member.weight, 4, input);
+        append_little_endian(member.zone.size(), 2, input);
         input += member.zone;
     }
     return xxh3_64(input);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/core/ring/hash.h"
+#include "swim/base/byte_order.h"
 
 namespace muster::ring {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 // Computes the members' scores for one key.
 class Scorer {
 public:
-    explicit Scorer(std::uint64_t key) { append_u64(key, key_); }
+    explicit Scorer(std::uint64_t key) { append_little_endian(key, 8, key_); }
 
     // REQUIRES: member.weight > 0
     std::uint64_t operator()(const Member& member) {

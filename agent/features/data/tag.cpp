@@ -4,6 +4,7 @@
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "swim/base/base64.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/hash.h"
 
 namespace muster::data {
@@ -13,16 +14,8 @@ constexpr char tag_format = '1';
 constexpr std::size_t checksum_size = 5;
 static_assert(tag_base_size == 1 + (2 * sizeof(Hash) + checksum_size) / 3 * 4);
 
-void append_big_endian(std::uint64_t number, std::size_t size, Bytes& out) {
-    while (size-- > 0)
-        out.push_back(static_cast<char>(number >> (8 * size)));
-}
-
 Hash hash_at(BytesView bytes, std::size_t offset) {
-    Hash hash = 0;
-    for (const char c : bytes.substr(offset, sizeof(Hash)))
-        hash = hash << 8U | octet(c);
-    return hash;
+    return read_big_endian<Hash>(bytes.substr(offset, sizeof(Hash)));
 }
 
 }  // namespace

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "agent/features/data/key.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/hash.h"
+#include "swim/base/lists.h"
 #include "swim/wire/digest.h"
 #include "swim/wire/msgpack.h"
 
@@ -34,8 +36,9 @@ std::uint64_t hash_numbers(const Numbers& numbers) {
 KeyHash hash_key(BytesView key) {
     const Bytes digest = swim::sha256({key});
     KeyHash hash{};
-    for (std::size_t i = 0; i < sizeof hash; ++i)
-        hash.at(i / 8) = hash.at(i / 8) << 8U | octet(digest[i]);
+    BytesView rest = digest;
+    for (std::uint64_t& word : hash)
+        word = take_big_endian(sizeof word, rest);
     return hash;
 }
 

@@ -7,6 +7,7 @@
 #include "agent/core/election/bootstrap.h"
 #include "agent/features/locks/jobs.h"
 #include "agent/features/locks/tuple_codec.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/hash.h"
 
 namespace muster::locks {
@@ -32,19 +33,6 @@ constexpr std::size_t job_size = 6 + 4 + 4 + 4;
 
 std::uint64_t epoch_of(const election::Record& record) {
     return record.key.term / election::Bootstrap::recovery_step;
-}
-
-void append_big_endian(std::uint64_t number, unsigned size, Bytes& out) {
-    for (; size > 0; --size)
-        out.push_back(static_cast<char>(number >> (8 * (size - 1))));
-}
-
-std::uint64_t take_big_endian(unsigned size, BytesView& bytes) {
-    std::uint64_t number = 0;
-    for (const char byte : bytes.substr(0, size))
-        number = (number << 8U) | octet(byte);
-    bytes.remove_prefix(size);
-    return number;
 }
 
 bool is_valid_hold(const KeptHold& hold) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "swim/base/assert.h"
+#include "swim/base/byte_order.h"
 
 namespace muster::dns {
 
@@ -32,12 +33,11 @@ constexpr std::size_t record_fields_size = 10;   // type, class, TTL and the dat
 constexpr std::size_t opt_record_size = 1 + record_fields_size;
 
 std::uint16_t read_uint16(BytesView bytes, std::size_t offset) {
-    return static_cast<std::uint16_t>(octet(bytes[offset]) << 8 | octet(bytes[offset + 1]));
+    return read_big_endian<std::uint16_t>(bytes.substr(offset, 2));
 }
 
 void write_uint16(char* out, std::size_t value) {
-    out[0] = static_cast<char>(value >> 8U);
-    out[1] = static_cast<char>(value);
+    store_big_endian(value, 2, out);
 }
 
 const unsigned char* begin_of(BytesView bytes) {
@@ -83,7 +83,7 @@ std::optional<Record> take_record(BytesView message, BytesView& rest) {
         return std::nullopt;
     }
     Record record{*std::move(owner), Type{read_uint16(rest, 0)},
-                  (std::uint32_t{read_uint16(rest, 4)} << 16U) | read_uint16(rest, 6),
+                  read_big_endian<std::uint32_t>(rest.substr(4, 4)),
                   rest.substr(record_fields_size, read_uint16(rest, 8))};
     rest.remove_prefix(record_fields_size + record.data.size());
     if (record.type != Type::Srv)
@@ -194,8 +194,7 @@ Bytes encode_name(const std::string& text) {
 }
 
 void append_uint16(Bytes& out, std::size_t value) {
-    out.push_back(static_cast<char>(value >> 8U));
-    out.push_back(static_cast<char>(value));
+    append_big_endian(value, 2, out);
 }
 
 std::optional<Bytes> pointer_to(std::size_t offset) {

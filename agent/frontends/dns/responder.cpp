@@ -6,6 +6,7 @@
 #include "agent/features/services/instance.h"
 #include "agent/frontends/dns/lookup.h"
 #include "swim/base/ascii.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/hex.h"
 
 namespace muster::dns {
@@ -66,10 +67,8 @@ void add_soa(Section section, BytesView domain, ResponseBuilder& out) {
     Bytes data(domain);
     data.append("\x0Ahostmaster").append(domain);
     // The serial number, refresh, retry, expire and minimum.
-    for (const std::uint32_t value : {1U, 3600U, 600U, 86400U, 0U}) {
-        append_uint16(data, value >> 16U);
-        append_uint16(data, value);
-    }
+    for (const std::uint32_t value : {1U, 3600U, 600U, 86400U, 0U})
+        append_big_endian(value, 4, data);
     out.set_ttl(0);
     out.add(section, domain, Type::Soa, data);
 }

@@ -2,6 +2,7 @@
 #include <msgpack.hpp>
 
 #include "agent/platform/format/encoder.h"
+#include "swim/base/byte_order.h"
 
 namespace muster::format {
 
@@ -77,10 +78,8 @@ void MsgpackEncoder::integer(std::int64_t value) {
 void MsgpackEncoder::float64(double value) {
     // Encoded by hand. msgpack-c writes whole numbers as integers, which would change the type that
     // a client decodes.
-    const auto bits = std::bit_cast<std::uint64_t>(value);
     *out_ += '\xcb';
-    for (unsigned shift = 64; shift > 0; shift -= 8)
-        *out_ += static_cast<char>((bits >> (shift - 8)) & 0xff);
+    append_big_endian(std::bit_cast<std::uint64_t>(value), 8, *out_);
 }
 
 void MsgpackEncoder::boolean(bool value) {

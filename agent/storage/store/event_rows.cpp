@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "swim/base/byte_order.h"
+
 namespace muster::store {
 
 namespace {
@@ -13,10 +15,7 @@ constexpr std::size_t header_words = 4;
 
 Bytes encode_seen_events(const cluster::SavedEvents& events) {
     Bytes data;
-    const auto append = [&data](std::uint64_t word) {
-        for (std::size_t i = word_size; i-- > 0;)
-            data.push_back(static_cast<char>(word >> (8 * i)));
-    };
+    const auto append = [&data](std::uint64_t word) { append_big_endian(word, word_size, data); };
     for (const std::uint64_t word : {events.clock, events.oldest, events.counted, events.missed})
         append(word);
     for (const cluster::EventDigest& digest : events.digests) {
@@ -29,13 +28,7 @@ Bytes encode_seen_events(const cluster::SavedEvents& events) {
 std::optional<cluster::SavedEvents> decode_seen_events(BytesView data) {
     if (data.size() < header_words * word_size || data.size() % (2 * word_size) != 0)
         return std::nullopt;
-    const auto take = [&data] {
-        std::uint64_t word = 0;
-        for (const char byte : data.substr(0, word_size))
-            word = word << 8U | static_cast<unsigned char>(byte);
-        data.remove_prefix(word_size);
-        return word;
-    };
+    const auto take = [&data] { return take_big_endian(word_size, data); };
     // A braced list is evaluated from left to right.
     cluster::SavedEvents events{take(), take(), take(), take(), {}};
     while (!data.empty())

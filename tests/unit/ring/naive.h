@@ -12,6 +12,7 @@
 
 #include "agent/core/ring/hash.h"
 #include "agent/core/ring/ring.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/random.h"
 
 namespace muster::ring::test {
@@ -36,7 +37,7 @@ public:
         };
         if (function_.algorithm == Algorithm::Rendezvous) {
             Bytes prefix;
-            append_u64(xxh3_64(key), prefix);
+            append_little_endian(xxh3_64(key), 8, prefix);
             std::vector<std::pair<std::uint64_t, Bytes>> scores;
             for (const auto& [name, member] : members_) {
                 std::uint64_t score = 0;
@@ -84,7 +85,7 @@ public:
 
 private:
     static std::uint64_t hash(Bytes said, std::uint32_t j) {
-        append_u32(j, said);
+        append_little_endian(j, 4, said);
         return xxh3_64(said);
     }
 

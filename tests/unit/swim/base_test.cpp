@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "swim/base/ascii.h"
+#include "swim/base/byte_order.h"
 #include "swim/base/hex.h"
 #include "swim/base/integers.h"
 #include "swim/base/percent.h"
@@ -45,6 +46,19 @@ TEST_CASE("percent: a URL keeps its escapes, and a stray percent sign is text") 
     CHECK(percent_encode("/a b%2F\xc3\xa4") == "/a%20b%2F%C3%A4");
     CHECK(percent_decode("%2f%C3%a4+") == "/\xc3\xa4+");
     CHECK(percent_decode("%%zz%-1%4") == "%%zz%-1%4");
+}
+
+TEST_CASE("byte order: writes the low bytes of a number, and reads them back") {
+    Bytes bytes;
+    append_big_endian(0xff0102f3, 3, bytes);
+    append_little_endian(0xff0102f3, 3, bytes);
+    CHECK(bytes == "\x01\x02\xf3\xf3\x02\x01");
+    BytesView rest = bytes;
+    CHECK(take_big_endian(3, rest) == 0x0102f3);
+    CHECK(read_little_endian(rest) == 0x0102f3);
+    store_big_endian(0x0405, 2, bytes.data());
+    store_little_endian(0x0405, 2, bytes.data() + 2);
+    CHECK(bytes == "\x04\x05\x05\x04\x02\x01");
 }
 
 }  // namespace
