@@ -47,6 +47,6 @@ add_library(muster_swim STATIC
     wire/seal.cpp
     wire/stream.cpp
     wire/stream_reader.cpp)
-target_link_libraries(muster_swim PUBLIC muster_options muster_fmt PRIVATE muster_nettle)
+target_link_libraries(muster_swim PUBLIC muster_options muster_fmt PRIVATE muster_msgpack muster_nettle)
 # The purity lint grants these files exceptions by the names of their objects.
 set_source_files_properties(base/assert.cpp base/hash.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,7 +1,7 @@
 #include "swim/wire/msgpack.h"
 
-#include <array>
 #include <bit>
+#include <msgpack/pack.hpp>
 
 #include "swim/base/assert.h"
 #include "swim/base/byte_order.h"
@@ -326,31 +326,36 @@ bool MsgpackReader::skip() {
 
 namespace {
 
-void append_lead(unsigned lead, Bytes& out) {
-    out.push_back(static_cast<char>(lead));
-}
+// msgpack-c's packer, which is its own output stream.
+class Packer : public msgpack::packer<Packer> {
+public:
+    explicit Packer(Bytes& out) : packer(this), out_(out) {}
 
-void write_collection(std::size_t count, unsigned fix, unsigned lead16, Bytes& out) {
-    MUSTER_ASSERT(count <= UINT32_MAX);
-    if (count < 16) {
-        append_lead(fix + static_cast<unsigned>(count), out);
-    } else if (count <= UINT16_MAX) {
-        append_lead(lead16, out);
-        append_big_endian(count, 2, out);
-    } else {
-        append_lead(lead16 + 1, out);
-        append_big_endian(count, 4, out);
+    // Most heads have one byte, and push_back() is inlined.
+    void write(const char* bytes, std::size_t size) {
+        if (size == 1)
+            out_.push_back(*bytes);
+        else
+            out_.append(bytes, size);
     }
+
+private:
+    Bytes& out_;
+};
+
+// The limits of all messages and files are far below 4 GiB.
+std::uint32_t size32(std::size_t size) {
+    return static_cast<std::uint32_t>(size);
 }
 
 }  // namespace
 
-void write_map(std::size_t entries, Bytes& out) {
-    write_collection(entries, 0x80, 0xDE, out);
+[[gnu::flatten]] void write_map(std::size_t entries, Bytes& out) {
+    Packer(out).pack_map(size32(entries));
 }
 
-void write_array(std::size_t elements, Bytes& out) {
-    write_collection(elements, 0x90, 0xDC, out);
+[[gnu::flatten]] void write_array(std::size_t elements, Bytes& out) {
+    Packer(out).pack_array(size32(elements));
 }
 
 [[gnu::flatten]] void write_string(BytesView value, Bytes& out) {
@@ -358,48 +363,26 @@ void write_array(std::size_t elements, Bytes& out) {
     out.append(value);
 }
 
-void write_string_head(std::size_t size, Bytes& out) {
-    MUSTER_ASSERT(size <= UINT32_MAX);
-    if (size < 32) {
-        append_lead(0xA0 + static_cast<unsigned>(size), out);
-    } else if (size <= UINT16_MAX) {
-        append_lead(0xDA, out);
-        append_big_endian(size, 2, out);
-    } else {
-        append_lead(0xDB, out);
-        append_big_endian(size, 4, out);
-    }
+[[gnu::flatten]] void write_string_head(std::size_t size, Bytes& out) {
+    Packer(out).pack_v4raw(size32(size));
 }
 
 [[gnu::flatten]] void write_uint(std::uint64_t value, Bytes& out) {
-    if (value <= 0x7F) {
-        append_lead(static_cast<unsigned>(value), out);
-    } else if (value <= 0xFF) {
-        append_lead(0xCC, out);
-        append_big_endian(value, 1, out);
-    } else if (value <= UINT16_MAX) {
-        append_lead(0xCD, out);
-        append_big_endian(value, 2, out);
-    } else if (value <= UINT32_MAX) {
-        append_lead(0xCE, out);
-        append_big_endian(value, 4, out);
-    } else {
-        append_lead(0xCF, out);
-        append_big_endian(value, 8, out);
-    }
+    Packer(out).pack_uint64(value);
 }
 
-void write_bool(bool value, Bytes& out) {
-    append_lead(value ? 0xC3 : 0xC2, out);
+[[gnu::flatten]] void write_bool(bool value, Bytes& out) {
+    value ? Packer(out).pack_true() : Packer(out).pack_false();
 }
 
+// msgpack-c would write a whole number as an integer, which go-msgpack does not.
 void write_double(double value, Bytes& out) {
-    append_lead(0xCB, out);
+    out += '\xcb';
     append_big_endian(std::bit_cast<std::uint64_t>(value), 8, out);
 }
 
-void write_nil(Bytes& out) {
-    append_lead(0xC0, out);
+[[gnu::flatten]] void write_nil(Bytes& out) {
+    Packer(out).pack_nil();
 }
 
 }  // namespace muster::swim
