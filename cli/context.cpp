@@ -9,6 +9,7 @@
 #include "agent/frontends/api/protocol/socket_path.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/service_paths.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 
 namespace muster::cli {
@@ -80,7 +81,7 @@ Result<void> subscribe_to_changes(Client& client) {
             names.emplace_back(info.name);
         }
     }
-    const auto stream = client.subscribe(commands::stream, {.type = format::join(names, ",")});
+    const auto stream = client.subscribe(commands::stream, {.type = join(names, ",")});
     return stream ? Result<void>() : stream.error();
 }
 

@@ -6,6 +6,7 @@
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/regex.h"
 #include "swim/base/ascii.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
 
@@ -53,7 +54,7 @@ std::string parse_status_filter(const std::string& text, std::string& regex) {
     std::replace(list.begin(), list.end(), '|', ',');
     const std::vector<std::string> words = format::split_list(list);
     if (std::all_of(words.begin(), words.end(), is_plain_word))
-        regex = format::join(words, "|");
+        regex = join(words, "|");
     // Inside a group or a class, a word between two separators may be only a part of a status.
     const bool is_flat = text.find_first_of("([") == std::string::npos;
     for (const std::string& word : words)

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -28,7 +29,7 @@ std::string render_table(const std::vector<Row>& rows) {
 }
 
 std::string name_list(std::span<const Bytes> names) {
-    return format::join(names, ", ", format::printable);
+    return join(names, ", ", format::printable);
 }
 
 std::string tag_value_text(BytesView value) {

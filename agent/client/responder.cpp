@@ -6,6 +6,7 @@
 #include "agent/frontends/api/protocol/messaging.h"
 #include "agent/frontends/api/protocol/session.h"
 #include "agent/platform/format/input.h"
+#include "swim/base/lists.h"
 
 namespace muster::client {
 
@@ -33,7 +34,7 @@ struct QueryRecord {
 std::string query_filter(const std::string& names) {
     std::string filter;
     for (const std::string& name : format::split_list(names))
-        filter += (filter.empty() ? "query:" : ",query:") + name;
+        append_item(filter, "query:" + name, ",");
     return filter.empty() ? "query" : filter;
 }
 

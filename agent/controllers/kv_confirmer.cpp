@@ -6,6 +6,7 @@
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -37,7 +38,7 @@ struct KvConfirmer::Wait {
         if (missing.empty())
             return {write.reply.superseded ? api::kv_superseded_error : ""};
         std::string text = "the change is stored on this host, but is not confirmed by " +
-                           format::join(missing, ", ", format::printable);
+                           join(missing, ", ", format::printable);
         const auto peer = peers.find(missing.front());
         if (peer != peers.end() && !peer->second.reason.empty())
             text += " (" + peer->first + ": " + peer->second.reason + ")";

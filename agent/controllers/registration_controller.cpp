@@ -8,6 +8,7 @@
 #include "agent/frontends/registry/mapping.h"
 #include "agent/frontends/registry/object_reader.h"
 #include "agent/platform/net/interfaces.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -34,11 +35,10 @@ std::vector<services::Spec> RegistrationController::restore(Snapshot& snapshot,
     if (stored.empty())
         return declared;
     if (!is_enabled_) {
-        agent_.log(
-            Notice::Level::Warning,
-            "ignoring " +
-                format::pluralize(stored.size(), "stored registration", "stored registrations") +
-                ", because registration is off (see consul_token)");
+        agent_.log(Notice::Level::Warning,
+                   "ignoring " +
+                       pluralize(stored.size(), "stored registration", "stored registrations") +
+                       ", because registration is off (see consul_token)");
         return declared;
     }
     for (const Bytes& each : stored) {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "swim/base/lists.h"
+
 namespace muster::sim {
 
 namespace {
@@ -27,8 +29,8 @@ std::string format_value(const Rate& rate, const char* unit) {
 }
 
 std::string format_value(const LeaderTimes& leader) {
-    return fmt::format("{} voters, {} {}; no leader for {:.2f} s in total, longest gap {:.2f} s",
-                       leader.voters, leader.changes, leader.changes == 1 ? "change" : "changes",
+    return fmt::format("{} voters, {}; no leader for {:.2f} s in total, longest gap {:.2f} s",
+                       leader.voters, pluralize(leader.changes, "change", "changes"),
                        to_seconds(leader.total), to_seconds(leader.longest));
 }
 

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <type_traits>
 
+#include "swim/base/lists.h"
 #include "swim/wire/packet.h"
 
 namespace muster::sim {
@@ -58,9 +59,9 @@ std::string describe_packet(BytesView packet) {
     reader.decode(packet);
     std::string text;
     for (const swim::Message& message : reader.messages())
-        text += (text.empty() ? "" : " ") + describe(message);
+        append_item(text, describe(message), " ");
     for (const swim::PacketError& fault : reader.errors())
-        text += (text.empty() ? "" : " ") + std::string("fault(") + fault.detail + ")";
+        append_item(text, std::string("fault(") + fault.detail + ")", " ");
     return text;
 }
 

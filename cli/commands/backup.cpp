@@ -7,6 +7,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -67,8 +68,7 @@ struct BackupCommand final : MusterdCommand {
             }));
         }
         return context.print(
-            format::printable("saved " + format::join(archive->files, ", ") + " to " + path) +
-            "\n");
+            format::printable("saved " + join(archive->files, ", ") + " to " + path) + "\n");
     }
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/table.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -171,7 +172,7 @@ bool warn_of_stale_data(const Context& context, const api::DataReply& reply) {
     bool is_any_alive = false;
     for (const api::MemberData& each : reply.members) {
         if (each.stale)
-            names += (names.empty() ? "" : ", ") + each.member + " (" + each.status + ")";
+            append_item(names, each.member + " (" + each.status + ")");
         is_any_alive = is_any_alive || (each.stale && each.status == "alive");
     }
     if (!names.empty()) {

@@ -18,6 +18,7 @@
 #include "cli/member_option.h"
 #include "cli/member_versions.h"
 #include "cli/table.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
 
@@ -161,7 +162,7 @@ std::string versions_note(const format::TextMap& versions) {
     parts.reserve(members.size());
     for (const auto& [version, names] : members)
         parts.push_back(printable(version) + " on " + name_list(names));
-    return "note: the members run different versions: " + format::join(parts, "; ") + "\n";
+    return "note: the members run different versions: " + join(parts, "; ") + "\n";
 }
 
 // Prints each note once, with the members that have it.
@@ -196,7 +197,7 @@ std::string failed_host_remedy(const Bytes& name, const ClusterFindings& all) {
 // The summary counts findings and not the members that report them, because a healthy member also
 // reports the cluster's problems, such as a missing voter.
 std::string cluster_findings_text(const ClusterFindings& all) {
-    const std::string members = format::pluralize(all.members.size(), "member", "members");
+    const std::string members = pluralize(all.members.size(), "member", "members");
     if (all.is_healthy()) {
         return "no problems found on " + std::to_string(all.members.size()) + " of " + members +
                "\n" + cluster_notes_text(all);
@@ -228,11 +229,11 @@ std::string cluster_findings_text(const ClusterFindings& all) {
     }
     std::vector<std::string> summary;
     if (!explained.empty())
-        summary.push_back(format::pluralize(explained.size(), "finding", "different findings"));
+        summary.push_back(pluralize(explained.size(), "finding", "different findings"));
     if (!silent.empty())
         summary.push_back("no answer from " + printable(name_list(silent)));
     return render_table(rows) + cluster_notes_text(all) + "asked " + members + ": " +
-           format::join(summary, ", and ") + "\n";
+           join(summary, ", and ") + "\n";
 }
 
 // Returns true if no member saw the host go, and most had it alive when they stopped themselves, as

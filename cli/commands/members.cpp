@@ -13,6 +13,7 @@
 #include "cli/member_patterns.h"
 #include "cli/table.h"
 #include "cli/user_tags.h"
+#include "swim/base/lists.h"
 #include "swim/base/shell_words.h"
 
 namespace muster::cli {
@@ -22,7 +23,7 @@ namespace {
 using format::printable;
 
 std::string user_tag_list(const format::TextMap& tags, BytesView member = {}) {
-    return format::join(user_tag_texts(member, tags), ",");
+    return join(user_tag_texts(member, tags), ",");
 }
 
 Row member_list_row(const api::MemberInfo& member, bool detailed) {
@@ -59,7 +60,7 @@ void warn_of_absent_hosts(const Context& context, Client& client) {
     const api::StatsReply stats = stats_for_warnings(context, client);
     if (const auto count = api::stat_number(stats, "hosts", "absent_count").value_or(0);
         count > 0) {
-        context.warn(format::pluralize(count, "invited host is", "invited hosts are") +
+        context.warn(pluralize(count, "invited host is", "invited hosts are") +
                      " absent: " + api::stat(stats, "hosts", "absent") + " (see `muster doctor`)");
     }
 }
@@ -393,7 +394,7 @@ std::string members_text(const api::MembersReply& reply, bool detailed) {
 }
 
 std::string join_text(const api::JoinReply& reply) {
-    std::string text = "joined through " + format::pluralize(reply.joined, "agent\n", "agents\n");
+    std::string text = "joined through " + pluralize(reply.joined, "agent\n", "agents\n");
     for (const auto& [seed, error] : reply.failed.value_or(std::vector<api::JoinReply::Failure>()))
         text += "failed to join " + printable(seed) + ": " + printable(error) + "\n";
     return text;

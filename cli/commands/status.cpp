@@ -8,6 +8,7 @@
 #include "agent/platform/format/timestamp.h"
 #include "cli/table.h"
 #include "swim/base/build_commit.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -16,10 +17,6 @@ namespace {
 using format::printable;
 
 // ---- info ----
-
-void append_item(std::string& list, const std::string& item) {
-    list += (list.empty() ? "" : ", ") + item;
-}
 
 // Returns `describe(key, value)` for each entry of a section, separated by commas. Returns "none"
 // if all descriptions are empty, and an empty string if the agent has no such section.
@@ -260,8 +257,8 @@ std::string info_hooks(const api::HooksReply& reply) {
     if (reply.hooks.empty())
         return "none";
     return std::to_string(reply.hooks.size()) + " configured, " +
-           format::pluralize(waiting, "event", "events") + " pending, " +
-           format::pluralize(dead, "dead letter", "dead letters");
+           pluralize(waiting, "event", "events") + " pending, " +
+           pluralize(dead, "dead letter", "dead letters");
 }
 
 std::string info_summary(const api::StatsReply& stats, const std::string& leader,

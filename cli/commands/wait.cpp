@@ -13,6 +13,7 @@
 #include "cli/commands/services/errors.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -241,7 +242,7 @@ struct WaitForCluster final : Command {
 std::string WaitConditions::unmet(const api::MembersReply& list,
                                   const api::LeaderReply& election) const {
     std::string text;
-    const auto add = [&](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
+    const auto add = [&](const std::string& part) { append_item(text, part, "; "); };
     const auto alive = static_cast<std::uint64_t>(std::count_if(
         list.members.begin(), list.members.end(),
         [](const api::MemberInfo& member) { return member.status == api::MemberStatus::Alive; }));

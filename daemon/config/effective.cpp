@@ -4,6 +4,7 @@
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/secrets.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -44,12 +45,9 @@ std::string show_handlers_to_reader(const Settings& settings) {
 
 std::string table_text(const ConfigTable& table, std::string (*show)(const ConfigValue&)) {
     std::string text;
-    for (const ConfigValue& setting : table.values) {
-        if (setting.option->key != "name") {
-            text += (text.empty() ? "" : ", ") + std::string(setting.option->key) + " = " +
-                    show(setting);
-        }
-    }
+    for (const ConfigValue& setting : table.values)
+        if (setting.option->key != "name")
+            append_item(text, std::string(setting.option->key) + " = " + show(setting));
     return text;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/read_file.h"
 #include "daemon/config/files.h"
+#include "swim/base/lists.h"
 #include "swim/wire/digest.h"
 #include "swim/wire/keyring.h"
 
@@ -57,17 +58,17 @@ std::vector<std::string> skipped_file_warnings(const std::string& config_file,
     const std::vector<std::string> names =
         environment.list_skipped ? environment.list_skipped(directory) : std::vector<std::string>();
     if (!names.empty()) {
-        warnings.push_back("skipped " + format::join_first(names, max_named_files, path_of) +
+        warnings.push_back("skipped " + join_first(names, max_named_files, path_of) +
                            ": the name of a configuration file must end in .toml");
     }
     const std::vector<std::string> unread =
         environment.list_unread ? environment.list_unread(config_file) : std::vector<std::string>();
     if (!unread.empty()) {
-        warnings.push_back(
-            "skipped " + format::join_first(unread, max_named_files, format::printable) +
-            format::printable(": only " + config_file + " and the files in " + directory +
-                              " are read, so move " + (unread.size() == 1 ? "it" : "them") +
-                              " into that directory"));
+        warnings.push_back("skipped " + join_first(unread, max_named_files, format::printable) +
+                           format::printable(": only " + config_file + " and the files in " +
+                                             directory + " are read, so move " +
+                                             (unread.size() == 1 ? "it" : "them") +
+                                             " into that directory"));
     }
     return warnings;
 }
@@ -82,7 +83,7 @@ ConfigFileNotes compare_config_files(const std::string& config_file, const FileD
     } else if (*current != loaded) {
         notes.unapplied.push_back(
             "the configuration has changed since it was loaded: " +
-            format::join_first(file_changes(loaded, *current), max_named_files, format::printable) +
+            join_first(file_changes(loaded, *current), max_named_files, format::printable) +
             " (run `muster reload`)");
     }
     return notes;

@@ -10,6 +10,7 @@
 #include "agent/platform/format/escape.h"
 #include "daemon/config/event_handler.h"
 #include "daemon/config/table_reader.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -96,7 +97,7 @@ private:
         if (!events)
             return fail("on", events.error().text);
         spec_.on = *events;
-        spec_.on_text = format::join(*on, ",");
+        spec_.on_text = join(*on, ",");
     }
 
     void read_command() {

@@ -6,6 +6,7 @@
 #include "agent/storage/store/host_list_file.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/stored_files.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 #include "swim/wire/digest.h"
 
@@ -30,9 +31,8 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
     });
     if (missing == 0)
         return "";
-    return "the systemd credential has " + std::to_string(missing) +
-           (missing == 1 ? " key" : " keys") + " missing from " + file +
-           "; only the keys in that file are used (update or remove the credential)";
+    return "the systemd credential has " + pluralize(missing, "key", "keys") + " missing from " +
+           file + "; only the keys in that file are used (update or remove the credential)";
 }
 
 // Names the file for changes to encrypt_key, and loads it if an earlier run has written it.

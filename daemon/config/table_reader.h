@@ -14,6 +14,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
 #include "daemon/config/origin.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -58,7 +59,7 @@ protected:
                 target = value;
                 return;
             }
-            all += (all.empty() ? "" : ", ") + std::string(choice);
+            append_item(all, choice);
         }
         fail(key, "must be one of " + all + ", got '" + format::printable(values->front()) + "'");
     }

@@ -3,6 +3,7 @@
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
 #include "daemon/config/load.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -29,14 +30,14 @@ std::string to_toml(bool value) {
 }
 
 std::string to_toml(const std::vector<std::string>& list) {
-    return "[" + format::join(list, ", ", [](const auto& each) { return to_toml(each); }) + "]";
+    return "[" + join(list, ", ", [](const auto& each) { return to_toml(each); }) + "]";
 }
 
 std::string to_toml(const cluster::Tags& tags) {
     const auto pair = [](const auto& tag) {
         return to_toml(tag.first) + " = " + to_toml(tag.second);
     };
-    return "{ " + format::join(tags, ", ", pair) + " }";
+    return "{ " + join(tags, ", ", pair) + " }";
 }
 
 std::vector<std::string> generated_file_errors(const std::string& toml) {

@@ -6,6 +6,7 @@
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/suggest.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -85,8 +86,8 @@ public:
         if (next_ != end_ && out_.config.errors.empty()) {
             out_.config.notes.push_back(
                 "command line: Serf stops at the first word that is not a flag, so the last " +
-                format::pluralize(static_cast<std::uint64_t>(end_ - next_), "argument was",
-                                  "arguments were") +
+                pluralize(static_cast<std::uint64_t>(end_ - next_), "argument was",
+                          "arguments were") +
                 " not imported");
         }
         return std::move(out_);

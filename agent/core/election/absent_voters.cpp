@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/core/election/short_name.h"
+#include "swim/base/lists.h"
 #include "swim/base/shell_words.h"
 #include "swim/wire/msgpack.h"
 
@@ -19,13 +20,6 @@ const MemberHint* find_sender(const GossipHints& hints, BytesView from_name) {
         if (short_name(name) == from_name)
             return &member;
     return nullptr;
-}
-
-std::string join_names(const std::vector<Bytes>& names) {
-    std::string text;
-    for (const Bytes& name : names)
-        text += (text.empty() ? "" : ", ") + name;
-    return text;
 }
 
 std::string prune_command(const std::vector<Bytes>& names) {
@@ -65,7 +59,7 @@ std::string describe_earlier_set(const HardState& state, const GossipHints& hint
     std::string remedy = down.empty() ? "" : prune_command(down);
     if (down.size() < all.size())
         remedy += (down.empty() ? "" : ", and ") + std::string(reset_spares);
-    return "waiting for the earlier voters or spares that this host lists: " + join_names(all) +
+    return "waiting for the earlier voters or spares that this host lists: " + join(all) +
            " (start the voters; if all are lost permanently, run " + remedy + ")";
 }
 
@@ -108,7 +102,7 @@ std::string AbsentVoters::describe(const GossipHints& hints) const {
     const std::vector<Bytes> absent = names(hints);
     const MemberHint& lister = *hints.find(listed_by_.at(absent.front()));
     const std::string text = "waiting for the earlier voters or spares that " + lister.name +
-                             " lists: " + join_names(absent) + " (start them" +
+                             " lists: " + join(absent) + " (start them" +
                              (lister.alive ? "" : " or " + lister.name) +
                              ", and if no voter is left, run " + reset_spares;
     if (lister.alive) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 #include "swim/base/result.h"
 
 namespace muster::data {
@@ -10,7 +11,7 @@ inline constexpr std::size_t max_key_size = 255;
 
 // Returns an error such as "the key is 3 bytes over the limit of 255".
 inline Error over_limit(const std::string& what, std::size_t size, std::size_t limit) {
-    return {what + " " + format::pluralize(size - limit, "byte", "bytes") + " over the limit of " +
+    return {what + " " + pluralize(size - limit, "byte", "bytes") + " over the limit of " +
             std::to_string(limit)};
 }
 

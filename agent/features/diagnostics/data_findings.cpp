@@ -2,6 +2,7 @@
 
 #include "agent/features/events/log_lines.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::diagnostics {
 
@@ -12,7 +13,7 @@ constexpr Duration data_overdue_after = std::chrono::seconds(5);
 
 std::string data_owners_text(const std::vector<Bytes>& names) {
     constexpr std::size_t max_shown = 10;
-    return format::join_first(names, max_shown, events::quote_name);
+    return join_first(names, max_shown, events::quote_name);
 }
 
 bool is_overdue_state(data::State state) {
@@ -74,7 +75,7 @@ void diagnose(const DataFacts& facts, Report& out) {
     if (const auto& [owner, keys] = facts.inherited; !keys.empty()) {
         out.add({"this agent publishes data that was set on " + events::quote_name(owner),
                  "its data directory was copied or its name has changed, and it still has " +
-                     format::pluralize(keys.size(), "key", "keys") + " from then, such as " +
+                     pluralize(keys.size(), "key", "keys") + " from then, such as " +
                      events::quote_name(*keys.begin()),
                  "run muster data set for each key that belongs to this host, even with the same "
                  "value, and muster data remove for the others"});

@@ -5,6 +5,7 @@
 #include "agent/features/events/log_lines.h"
 #include "agent/features/history/conflict_advice.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::diagnostics {
 
@@ -87,7 +88,7 @@ void check_held_out(const Facts& facts, Report& out) {
     const auto remaining = std::chrono::ceil<std::chrono::seconds>(hold.remaining);
     out.warn(Rank::Partition, problem);
     out.add({problem,
-             cluster::describe(hold.reason) + (" (reported by " + format::join(hold.reported_by)) +
+             cluster::describe(hold.reason) + (" (reported by " + join(hold.reported_by)) +
                  "); it is not ready and owns no ring keys",
              "the hold ends in " + format::duration_to_string(remaining) +
                  " if the problem does not recur; to end it now, run muster release"});
@@ -151,7 +152,7 @@ void check_seeds(const Facts& facts, Report& out) {
 
 std::string member_names(const std::vector<Bytes>& names) {
     constexpr std::size_t max_shown = 10;
-    return format::join_first(names, max_shown, events::quote_name);
+    return join_first(names, max_shown, events::quote_name);
 }
 
 void check_udp(const Facts& facts, Report& out) {
@@ -160,7 +161,7 @@ void check_udp(const Facts& facts, Report& out) {
         2 * paths.streamed > paths.responded) {
         out.add({"UDP probes fail, but TCP works",
                  std::to_string(paths.streamed) + " of " +
-                     format::pluralize(paths.responded, "member", "members") +
+                     pluralize(paths.responded, "member", "members") +
                      " answered recent probes only over TCP",
                  nat_advice(facts) + "open UDP port " + std::to_string(facts.bind.port()) +
                      " in both directions on all hosts, check the MTU, and check that other "
@@ -214,7 +215,7 @@ void check_receive_buffer(const Facts& facts, Report& out) {
     if (facts.recent.packets_dropped > 0) {
         const std::string dropped =
             "the kernel dropped " +
-            format::pluralize(facts.recent.packets_dropped, "incoming packet", "incoming packets") +
+            pluralize(facts.recent.packets_dropped, "incoming packet", "incoming packets") +
             " recently";
         out.warn(Rank::Socket, dropped + " (see `muster doctor`)");
         out.add({"packets arrive faster than this agent reads them",
@@ -256,8 +257,7 @@ void check_tcp(const Facts& facts, Report& out) {
     }
     out.add({"push/pull over TCP fails, but probes succeed",
              std::to_string(recent.push_pulls_failed) + " of " +
-                 format::pluralize(recent.push_pulls, "push/pull", "push/pulls") +
-                 " failed recently",
+                 pluralize(recent.push_pulls, "push/pull", "push/pulls") + " failed recently",
              "open TCP port " + std::to_string(facts.bind.port()) +
                  " in both directions on all hosts; push/pull recovers lost updates and heals "
                  "partitions"});
@@ -278,7 +278,7 @@ void check_address_family(const Facts& facts, Report& out) {
                                    : "bind this agent to both families (bind = \"" + wildcard +
                                          "\", or musterd --bind " + wildcard + ")";
     out.add({"members advertise " + theirs + " addresses, but " + cause,
-             format::join(facts.other_family_members),
+             join(facts.other_family_members),
              remedy + ", or make those members advertise an " + ours +
                  " address (musterd --advertise)"});
 }
@@ -292,9 +292,9 @@ void check_refutations(const Facts& facts, Report& out) {
     out.add(
         {probes_fail ? "other members keep suspecting this agent, and many of its own probes fail"
                      : "other members keep suspecting this agent",
-         "it refuted " + format::pluralize(recent.refutations, "suspicion", "suspicions") +
-             " recently; " + std::to_string(recent.probes_failed) + " of its own " +
-             format::pluralize(recent.probes, "probe", "probes") + " failed",
+         "it refuted " + pluralize(recent.refutations, "suspicion", "suspicions") + " recently; " +
+             std::to_string(recent.probes_failed) + " of its own " +
+             pluralize(recent.probes, "probe", "probes") + " failed",
          "check that other members can reach " + facts.advertise.plain().to_string() +
              " over UDP (`advertise` or --advertise), and check this host for packet loss and CPU "
              "starvation; if only two hosts are running, or several have bad links, the fault may "
@@ -310,7 +310,7 @@ void check_probe_failures(const Facts& facts, Report& out) {
     }
     out.add({"many of this agent's probes fail",
              std::to_string(recent.probes_failed) + " of " +
-                 format::pluralize(recent.probes, "probe", "probes") + " failed recently",
+                 pluralize(recent.probes, "probe", "probes") + " failed recently",
              "check this host's network for packet loss, and check whether members are down "
              "(muster members)"});
 }
@@ -319,7 +319,7 @@ void check_stalls(const Facts& facts, Report& out) {
     if (facts.recent.stalls < min_stalls && facts.worst_lag < long_stall)
         return;
     out.add({"this agent has stalled",
-             format::pluralize(facts.recent.stalls, "recent stall", "recent stalls") +
+             pluralize(facts.recent.stalls, "recent stall", "recent stalls") +
                  "; the worst event loop lag was " + rounded(facts.worst_lag),
              "check this host for high load, CPU limits on the service (CPUQuota), swapping and "
              "virtual machine pauses"});
@@ -340,7 +340,7 @@ void check_health_score(const Facts& facts, Report& out) {
 
 void check_keys(const Facts& facts, Report& out) {
     for (const RecentSender& sender : facts.decrypt_failures) {
-        const std::string packets = format::pluralize(sender.packets, "packet", "packets");
+        const std::string packets = pluralize(sender.packets, "packet", "packets");
         if (sender.is_member) {
             out.warn(Rank::Keys, packets + " from " + sender.description +
                                      " could not be decrypted: check its keyring");
@@ -411,8 +411,8 @@ void check_rings(const Facts& facts, Report& out) {
             continue;
         out.add({"ring " + each.name +
                      (each.owners == 0 ? " has no owner" : " has fewer owners than replicas"),
-                 format::pluralize(each.replicas, "replica", "replicas") + " configured; " +
-                     format::pluralize(each.members, "live member matches", "live members match") +
+                 pluralize(each.replicas, "replica", "replicas") + " configured; " +
+                     pluralize(each.members, "live member matches", "live members match") +
                      " the ring, " + std::to_string(each.members - each.owners) +
                      " of them drained or of weight 0",
                  "start or undrain members that have the ring's tags and service, or correct its "
@@ -427,8 +427,8 @@ void check_reload(const Facts& facts, Report& out) {
                  "correct that error and run muster reload; until then, a restart may fail"});
     }
     if (!facts.needs_restart.empty()) {
-        out.add({"changed settings are not in effect", format::join(facts.needs_restart),
-                 "restart musterd"});
+        out.add(
+            {"changed settings are not in effect", join(facts.needs_restart), "restart musterd"});
     }
 }
 
@@ -468,15 +468,14 @@ void check_name_conflicts(const Facts& facts, Report& out) {
 
 void check_missed_events(const Facts& facts, Report& out) {
     if (facts.missed_events > 0) {
-        out.warn(Rank::Partition,
-                 "this agent has missed at least " +
-                     format::pluralize(facts.missed_events, "user event", "user events") +
-                     " (see the gaps in `muster history`)");
+        out.warn(Rank::Partition, "this agent has missed at least " +
+                                      pluralize(facts.missed_events, "user event", "user events") +
+                                      " (see the gaps in `muster history`)");
     }
     if (facts.recent.missed_events == 0)
         return;
     out.add({"this agent has missed user events",
-             "at least " + format::pluralize(facts.recent.missed_events, "event", "events") +
+             "at least " + pluralize(facts.recent.missed_events, "event", "events") +
                  " recently did not arrive before the event buffer overflowed",
              "if this agent was down or cut off, send the events that it needs again; otherwise "
              "send fewer or smaller events, because gossip has limited capacity and Serf agents do "
@@ -535,22 +534,22 @@ void check_disk(const Facts& facts, Report& out) {
                  "; until a write succeeds, a limited number of changes is buffered in memory"});
     }
     if (facts.journal_lost > 0) {
-        out.warn(Rank::Disk, format::pluralize(facts.journal_lost, "change is", "changes are") +
+        out.warn(Rank::Disk, pluralize(facts.journal_lost, "change is", "changes are") +
                                  " missing from the history because writes were slow or failed");
     }
     if (facts.log_dropped > 0) {
-        out.warn(Rank::Log, format::pluralize(facts.log_dropped, "log line was", "log lines were") +
+        out.warn(Rank::Log, pluralize(facts.log_dropped, "log line was", "log lines were") +
                                 " dropped because the log reader was too slow");
     }
     if (facts.recent.journal_lost > 0) {
         out.add({"changes are missing from the history",
-                 format::pluralize(facts.recent.journal_lost, "recent change", "recent changes") +
+                 pluralize(facts.recent.journal_lost, "recent change", "recent changes") +
                      " could not be written",
                  "check whether the disk is slow or full; the member list is not affected"});
     }
     if (facts.recent.log_dropped > 0) {
         out.add({"log lines were dropped",
-                 format::pluralize(facts.recent.log_dropped, "line", "lines") + " dropped recently",
+                 pluralize(facts.recent.log_dropped, "line", "lines") + " dropped recently",
                  "check why the log reader (journald or a pipe) is slow"});
     }
 }

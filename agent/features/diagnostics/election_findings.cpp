@@ -1,7 +1,7 @@
 #include "agent/features/diagnostics/election_findings.h"
 
 #include "agent/features/events/log_lines.h"
-#include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 #include "swim/base/shell_words.h"
 
 namespace muster::diagnostics {
@@ -18,11 +18,11 @@ void check_missing_voters(const ElectionFacts& facts, Report& out) {
             ? "if one is gone permanently, run muster voters replace OLD NEW --forward"
             : "if a majority is gone permanently, see muster voters recover in docs/maintain.md";
     out.add(
-        {format::pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
+        {pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
              (reachable == found.needed ? ": one more failure loses the quorum" : ""),
-         std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
+         std::to_string(reachable) + " of " + pluralize(found.voters, "voter", "voters") +
              " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
-             found.since + "; unreachable: " + format::join(found.missing_voters),
+             found.since + "; unreachable: " + join(found.missing_voters),
          std::string("start each one, or see muster explain NAME if it is running; ") + if_gone});
 }
 
@@ -58,15 +58,15 @@ void check_leader(const ElectionFacts& facts, Report& out) {
     }
     if (2 * found.missing_voters.size() < found.voters) {
         out.add({"no leader can be elected: no reachable voter may lead",
-                 found.reason + "; unreachable: " + format::join(found.missing_voters),
+                 found.reason + "; unreachable: " + join(found.missing_voters),
                  "start an unreachable voter that has a priority above 0"});
         return;
     }
     out.add({"no leader can be elected: too many voters are unreachable",
              "no election possible since " + found.since + "; " +
                  std::to_string(found.missing_voters.size()) + " of " +
-                 format::pluralize(found.voters, "voter", "voters") +
-                 " unreachable: " + format::join(found.missing_voters),
+                 pluralize(found.voters, "voter", "voters") +
+                 " unreachable: " + join(found.missing_voters),
              "check this host's network, and start them with their data directories; if a majority "
              "is gone permanently, see muster voters recover in docs/maintain.md"});
 }
@@ -78,7 +78,7 @@ void check_voter_count(const ElectionFacts& facts, Report& out) {
         return;
     const bool is_target = count.target == wanted;
     out.add({"there are fewer voters than configured",
-             "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
+             "the cluster has " + pluralize(count.actual, "voter", "voters") +
                  (is_target ? ", but its target is " : ", but this agent expects ") +
                  std::to_string(wanted),
              std::string("start spares with `voter = true` (--voter), and run muster voters add "
@@ -121,9 +121,9 @@ void check_priorities(const ElectionFacts& facts, Report& out) {
         names.push_back("and " + std::to_string(facts.without_priority.size() - max_named) +
                         " more");
     }
-    out.notes.push_back("election.priority has no effect, because these members announce none: " +
-                        format::join(names) +
-                        " (set it there and restart musterd; if it is set, shorten its tags)");
+    out.notes.push_back(
+        "election.priority has no effect, because these members announce none: " + join(names) +
+        " (set it there and restart musterd; if it is set, shorten its tags)");
 }
 
 void check_voter_clusters(const ElectionFacts& facts, Report& out) {

@@ -4,6 +4,7 @@
 
 #include "agent/features/hooks/failure_advice.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 
 namespace muster::diagnostics {
@@ -21,7 +22,7 @@ std::string last_error_text(const hooks::HookStatus& hook, const hooks::Spec& sp
 }
 
 api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
-    std::string evidence = format::pluralize(hook.dead, "event was", "events were") + " given up";
+    std::string evidence = pluralize(hook.dead, "event was", "events were") + " given up";
     std::string remedy = "list them with muster hooks list --dead " + hook.name;
     if (hook.overtaken > 0) {
         evidence += ", and later events have overtaken " + std::to_string(hook.overtaken);
@@ -64,14 +65,13 @@ void check_hooks(const HookFacts& facts, Report& out) {
                 "hook " + hook.name + " keeps failing (" + hook.last_why +
                     "): it is stopped, and its events stay queued (see `muster hooks status`)");
             out.add({"hook " + hook.name + " is stopped because it keeps failing",
-                     hook.last_why + "; " + format::pluralize(hook.waiting, "event", "events") +
-                         " queued",
+                     hook.last_why + "; " + pluralize(hook.waiting, "event", "events") + " queued",
                      "fix its command (muster hooks test " + hook.name +
                          " shows the output); muster reload then retries the queued events"});
         }
         if (hook.dead > 0) {
             out.warn(Rank::Hooks, "hook " + hook.name + " has " +
-                                      format::pluralize(hook.dead, "dead letter", "dead letters") +
+                                      pluralize(hook.dead, "dead letter", "dead letters") +
                                       " (see `muster hooks list --dead`)");
             out.add(dead_letter_finding(hook));
         }
@@ -84,7 +84,7 @@ void check_hooks(const HookFacts& facts, Report& out) {
         }
         if (hook.unreported > 0) {
             out.add({"hook " + hook.name + " has missed events",
-                     format::pluralize(hook.unreported, "event", "events") +
+                     pluralize(hook.unreported, "event", "events") +
                          " dropped because its queue was full",
                      "make the hook faster, or raise its `concurrency` or `queue` setting"});
         }
@@ -98,7 +98,7 @@ void check_unrepaired_losses(const HookFacts& facts, Report& out) {
         const hooks::HookStatus& hook = facts.hooks[i];
         if (hook.lost > 0 && hook.unreported == 0 && !facts.hook_specs[i].on.wants_resync()) {
             out.notes.push_back("hook " + hook.name + " has missed " +
-                                format::pluralize(hook.lost, "event", "events") +
+                                pluralize(hook.lost, "event", "events") +
                                 " because its queue was full (see `muster history`)");
         }
     }
@@ -170,7 +170,7 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
     for (const hooks::HookStatus& hook : facts.hooks) {
         if (hook.missing_on.empty())
             continue;
-        const std::string hosts = format::printable(format::join(hook.missing_on));
+        const std::string hosts = format::printable(join(hook.missing_on));
         const std::string remedy =
             "copy the hook to " + hosts +
             ", in place of any copy with a former name, and run muster reload there";
@@ -210,7 +210,7 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
             continue;
         }
         out.add({"hook " + hook.name + " is falling behind",
-                 format::pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
+                 pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
                      rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running" +
                      (hook.waiting_reason.empty() ? ""
                                                   : "; " + format::printable(hook.waiting_reason)) +

@@ -1,7 +1,7 @@
 #include "agent/features/diagnostics/host_findings.h"
 
 #include "agent/features/events/log_lines.h"
-#include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 #include "swim/base/shell_words.h"
 
 namespace muster::diagnostics {
@@ -56,7 +56,7 @@ std::vector<Bytes> hosts_without_key(const api::HostsReply& reply) {
 
 std::string host_names(const std::vector<Bytes>& names) {
     constexpr std::size_t max_shown = 10;
-    return format::join_first(names, max_shown, events::quote_name);
+    return join_first(names, max_shown, events::quote_name);
 }
 
 void diagnose(const HostFacts& facts, Report& out) {

@@ -1,6 +1,6 @@
 #include "agent/features/diagnostics/kv_findings.h"
 #include "agent/features/events/log_lines.h"
-#include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::diagnostics {
 
@@ -23,7 +23,7 @@ void diagnose(const KvFacts& facts, Report& out) {
     if (!facts.future_keys.empty()) {
         constexpr std::size_t max_shown = 10;
         out.add({"settings are dated in the future: " +
-                     format::join_first(facts.future_keys, max_shown, events::quote_name),
+                     join_first(facts.future_keys, max_shown, events::quote_name),
                  "a writer's clock was ahead, or this host's is behind; if two hosts write such a "
                  "key while they are apart, the earlier write can win",
                  "synchronize the clocks; until the time that muster kv list shows, write these "

@@ -1,7 +1,7 @@
 #include "agent/features/diagnostics/service_findings.h"
 
 #include "agent/features/services/spec.h"
-#include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::diagnostics {
 namespace {
@@ -31,7 +31,7 @@ void note_drained_instances(const ServiceFacts& facts, Report& out) {
         return each.name.to_string() + " on " + each.member;
     };
     out.notes.push_back(
-        "drained instances: " + format::join_first(facts.drained, max_named, describe) +
+        "drained instances: " + join_first(facts.drained, max_named, describe) +
         "; they get no traffic (run muster service drain off NAME there to end that)");
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "agent/features/history/describe.h"
-#include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::events {
 
@@ -17,7 +17,7 @@ bool is_plain(char c) {
 }
 
 std::string quote_names(const std::vector<Bytes>& names) {
-    return format::join(names, ", ", quote_name);
+    return join(names, ", ", quote_name);
 }
 
 std::string name_or_self(BytesView name, BytesView self) {

@@ -9,6 +9,7 @@
 #include "agent/core/election/gossip_hints.h"
 #include "agent/features/data/tag.h"
 #include "agent/features/history/lock_event.h"
+#include "swim/base/lists.h"
 
 namespace muster::history {
 
@@ -116,10 +117,10 @@ std::string describe_tag_change(format::TextMap before, format::TextMap after, B
         phrases.emplace_back("wrote a shared setting");
     }
     if (const Phrases tags = user_tag_phrases(before, after); !tags.empty())
-        phrases.push_back("changed tags: " + format::join(tags, ", "));
+        phrases.push_back("changed tags: " + join(tags, ", "));
     if (phrases.empty())  // only the internal tags of services differ
         return "announced its services";
-    return format::join(phrases, "; ");
+    return join(phrases, "; ");
 }
 
 std::string describe_metadata_change(BytesView before, BytesView after, BytesView member) {
@@ -137,7 +138,7 @@ std::string describe_ring_change(BytesView ring, const RingDiff& diff) {
     Phrases phrases;
     const auto add = [&phrases](const std::vector<Bytes>& names, const char* verb) {
         if (!names.empty())
-            phrases.push_back(format::printable(format::join(names, ", ")) + verb);
+            phrases.push_back(format::printable(join(names, ", ")) + verb);
     };
     add(diff.removed, " removed");
     add(diff.added, " added");
@@ -146,8 +147,8 @@ std::string describe_ring_change(BytesView ring, const RingDiff& diff) {
     if (phrases.empty())
         return subject + " changed";
     if (diff.omitted > 0)
-        phrases.push_back(format::pluralize(diff.omitted, "more change", "more changes"));
-    return subject + ": " + format::join(phrases, "; ");
+        phrases.push_back(pluralize(diff.omitted, "more change", "more changes"));
+    return subject + ": " + join(phrases, "; ");
 }
 
 std::string describe_lock_change(const Change& change, std::string_view name) {
@@ -165,8 +166,7 @@ std::string describe_lock_change(const Change& change, std::string_view name) {
     else if (change.cause == lock_revoked)
         text += ": an operator or the leader revoked it";
     if (change.number_before > 0) {
-        text += "; " +
-                format::pluralize(change.number_before, "earlier hold was", "earlier holds were") +
+        text += "; " + pluralize(change.number_before, "earlier hold was", "earlier holds were") +
                 " not recorded";
     }
     return format::printable(text);

@@ -12,6 +12,7 @@
 #include "agent/features/history/describe.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 #include "swim/base/shell_words.h"
 #include "swim/output.h"
 
@@ -29,7 +30,7 @@ constexpr std::size_t flapping_threshold = 3;
 std::string period_text(Duration period) {
     if (period.count() < day || period.count() % day != 0)
         return format::duration_to_string(period);
-    return format::pluralize(static_cast<std::uint64_t>(period.count() / day), "day", "days");
+    return pluralize(static_cast<std::uint64_t>(period.count() / day), "day", "days");
 }
 
 bool is_relevant(const Change& change) {
@@ -113,7 +114,7 @@ private:
         return name == explainer_.self ? "this agent (" + Bytes(name) + ")" : Bytes(name);
     }
     std::string list(const std::vector<Bytes>& names) const {
-        return format::join(names, ", ", [this](const Bytes& name) { return name_text(name); });
+        return join(names, ", ", [this](const Bytes& name) { return name_text(name); });
     }
     std::string ago(std::int64_t wall_ns) const {
         return duration_text(Duration(std::max<std::int64_t>(explainer_.now_ns - wall_ns, 0))) +
@@ -302,9 +303,9 @@ private:
             return;
         const std::size_t recent = count_recoveries(changes_, explainer_.now_ns - hour);
         add_sentence(std::string("It recovered from a suspicion or failure ") +
-                     (is_truncated_ ? "at least " : "") +
-                     format::pluralize(recent, "time", "times") + " in the last hour and " +
-                     format::pluralize(today, "time", "times") + " in the last 24 hours.");
+                     (is_truncated_ ? "at least " : "") + pluralize(recent, "time", "times") +
+                     " in the last hour and " + pluralize(today, "time", "times") +
+                     " in the last 24 hours.");
     }
 
     // The record of acks is lost on restart and soon after a member fails or leaves, so an empty
@@ -354,7 +355,7 @@ private:
             add_sentence(fmt::format("What to do: {}.", name_conflict_advice(live_.is_enrolled)));
         if (live_.decrypt_failures > 0) {
             add_sentence("What to do: compare the keys (muster keys status). " +
-                         format::pluralize(live_.decrypt_failures, "packet", "packets") +
+                         pluralize(live_.decrypt_failures, "packet", "packets") +
                          " from its address could not be decrypted.");
         }
         if (udp_is_blocked()) {
@@ -390,9 +391,9 @@ private:
     void add_instance_advice() {
         const std::string member = shell_option("--member", explanation_.member);
         if (!live_.failing.empty())
-            add_sentence("What to do: repair " + format::join(live_.failing) + " on its host.");
+            add_sentence("What to do: repair " + join(live_.failing) + " on its host.");
         if (!live_.drained.empty()) {
-            add_sentence("What to do: " + format::join(live_.drained) +
+            add_sentence("What to do: " + join(live_.drained) +
                          (live_.drained.size() == 1 ? " is" : " are") +
                          " drained. To end that, run muster service drain off " +
                          shell_argument(live_.drained.front(), member) + ".");

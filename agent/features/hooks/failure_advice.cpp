@@ -4,7 +4,7 @@
 #include <initializer_list>
 
 #include "agent/features/history/outbox.h"
-#include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::hooks {
 
@@ -56,7 +56,7 @@ std::string describe_failure(const std::string& why, BytesView excerpt) {
 
 std::string describe_removed_hook(const std::string& hook, std::size_t letters) {
     return "hook " + hook + " is no longer configured, but has " +
-           format::pluralize(letters, "dead letter", "dead letters") + ", kept for " +
+           pluralize(letters, "dead letter", "dead letters") + ", kept for " +
            std::to_string(history::removed_letters_lifetime.count()) +
            " days from its removal (see `muster hooks list --dead " + hook + "`)";
 }

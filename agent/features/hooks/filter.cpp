@@ -11,6 +11,7 @@
 #include "agent/features/hooks/start_joins.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/utf8_regex.h"
+#include "swim/base/lists.h"
 
 namespace muster::hooks {
 
@@ -153,7 +154,7 @@ std::string unmatched_filter_warning(const Spec& spec, const Filter& filter,
     };
     if (keys.empty() || std::any_of(members.begin(), members.end(), is_selected))
         return {};
-    return "no member that this agent lists matches the hook's " + format::join(keys, " and ") +
+    return "no member that this agent lists matches the hook's " + join(keys, " and ") +
            ", so real events about these members do not run it (a test ignores the filters; "
            "compare them with `muster members`)";
 }

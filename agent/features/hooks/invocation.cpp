@@ -14,6 +14,7 @@
 #include "swim/base/ascii.h"
 #include "swim/base/assert.h"
 #include "swim/base/hex.h"
+#include "swim/base/lists.h"
 
 namespace muster::hooks {
 
@@ -123,7 +124,7 @@ std::string field_text(history::Field::Source source, const Change& change) {
         case Source::InstanceId:
             return Bytes(history::instance_id_in(change.payload));
         case Source::Others:
-            return format::join(change.others, "\n");
+            return join(change.others, "\n");
         case Source::Drained:
             return history::was_drained(change.number, change.cause) ? "yes" : "no";
         case Source::Payload:

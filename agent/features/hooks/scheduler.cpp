@@ -13,6 +13,7 @@
 #include "agent/features/hooks/name.h"
 #include "agent/platform/format/escape.h"
 #include "swim/base/assert.h"
+#include "swim/base/lists.h"
 
 namespace muster::hooks {
 
@@ -35,7 +36,7 @@ bool is_interrupted_for_good(const history::Delivery& delivery, const Spec& spec
 
 std::string dead_letter_text(std::uint64_t seq, unsigned attempts) {
     return "; change " + std::to_string(seq) + " became a dead letter after " +
-           std::to_string(attempts) + (attempts == 1 ? " attempt" : " attempts") +
+           pluralize(attempts, "attempt", "attempts") +
            " (see `muster hooks list --dead`, then `muster hooks replay`)";
 }
 

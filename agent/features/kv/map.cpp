@@ -119,8 +119,8 @@ void Map::account(const Record& record, bool is_added) {
 
 std::string Map::excess() const {
     if (size_ > max_total_size)
-        return format::pluralize(size_ - max_total_size, "byte", "bytes");
-    return key_count() > max_keys ? format::pluralize(key_count() - max_keys, "key", "keys") : "";
+        return pluralize(size_ - max_total_size, "byte", "bytes");
+    return key_count() > max_keys ? pluralize(key_count() - max_keys, "key", "keys") : "";
 }
 
 const Record* Map::find(BytesView key) const {

@@ -5,6 +5,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
 #include "swim/base/ascii.h"
+#include "swim/base/lists.h"
 
 namespace muster::services {
 namespace {
@@ -64,7 +65,7 @@ std::string curl_targets(const std::vector<Endpoint>& targets) {
     if (targets.size() == 1)
         return curl_option("connect-to", "::" + targets.front().to_string());
     const std::string alias = "health-check.invalid:" + std::to_string(targets.front().port());
-    const std::string addresses = format::join(targets, ",", [](const Endpoint& target) {
+    const std::string addresses = join(targets, ",", [](const Endpoint& target) {
         return target.is_ipv4() ? target.ip_text() : "[" + target.ip_text() + "]";
     });
     return curl_option("connect-to", "::" + alias) +

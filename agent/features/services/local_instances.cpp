@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/features/services/host_address.h"
+#include "swim/base/lists.h"
 
 namespace muster::services {
 namespace {
@@ -35,7 +36,7 @@ Result<Check*> find_ttl_check(LocalInstance& instance, std::string_view id) {
     for (Check& check : instance.checks) {
         if (check.spec().kind != CheckKind::Ttl)
             continue;
-        ids += (ids.empty() ? "'" : ", '") + check.spec().id + "'";
+        append_item(ids, "'" + check.spec().id + "'");
         if (id.empty() || check.spec().id == id)
             matches.push_back(&check);
     }

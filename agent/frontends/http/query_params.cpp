@@ -11,6 +11,7 @@
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
 #include "swim/base/endpoint.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 
 namespace muster::http {
@@ -167,7 +168,7 @@ Result<std::size_t> find_param(const std::string& name, const std::vector<std::s
                                                                  : name;
     if (const auto found = std::find(known.begin(), known.end(), key); found != known.end())
         return static_cast<std::size_t>(found - known.begin());
-    std::string hint = known.empty() ? "" : "valid parameters: " + format::join(known);
+    std::string hint = known.empty() ? "" : "valid parameters: " + join(known);
     if (const std::string closest = format::closest_match(name, known); !closest.empty())
         hint = "did you mean '" + closest + "'?";
     return Error{"unknown parameter '" + name + "' (" +

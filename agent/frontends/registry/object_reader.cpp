@@ -6,6 +6,7 @@
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
+#include "swim/base/lists.h"
 
 namespace muster::registry {
 namespace {
@@ -166,7 +167,7 @@ void ObjectReader::read(std::string_view key, format::TextMap& out) {
         for (const auto& [name, value] : *object->map()) {
             Bytes joined;
             for (const api::Value* const each : flatten({&value}))
-                joined += (joined.empty() ? "" : ", ") + text_of(key, *each);
+                append_item(joined, text_of(key, *each));
             out[name] = std::move(joined);
         }
     }

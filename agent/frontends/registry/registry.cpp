@@ -5,6 +5,7 @@
 
 #include "agent/frontends/registry/mapping.h"
 #include "agent/frontends/registry/object_reader.h"
+#include "swim/base/lists.h"
 
 namespace muster::registry {
 namespace {
@@ -71,7 +72,7 @@ Result<void> Registry::check_fits(const Entry& entry) const {
     }
     if (size > max_stored_size) {
         return Error{"this agent's registrations would exceed the limit of 1 MiB by " +
-                     format::pluralize(size - max_stored_size, "byte", "bytes")};
+                     pluralize(size - max_stored_size, "byte", "bytes")};
     }
     for (const services::CheckSpec& check : entry.spec.checks) {
         if (const Entry* const owner = find_by_check(check.id);

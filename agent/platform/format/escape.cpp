@@ -186,10 +186,6 @@ std::size_t display_width(std::string_view text) {
     return columns;
 }
 
-std::string pluralize(std::uint64_t number, const char* singular, const char* plural) {
-    return std::to_string(number) + " " + (number == 1 ? singular : plural);
-}
-
 std::string percent(double share) {
     return fmt::format("{:.2f}%", 100 * share);
 }

@@ -6,9 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <span>
 #include <string>
-#include <utility>
 
 #include "swim/base/bytes.h"
 
@@ -39,28 +37,6 @@ std::string printable(BytesView bytes);
 // combining mark none. This approximates Unicode Annex 11 by whole blocks.
 std::size_t display_width(std::string_view text);
 
-// Returns `to_text(item)` for each item, with `separator` between them. Unlike fmt::join, it needs
-// no header that is slow to compile.
-template <class Range, class ToText = std::identity>
-std::string join(const Range& items, std::string_view separator = ", ", ToText to_text = {}) {
-    std::string text;
-    std::string_view next;
-    for (const auto& item : items)
-        text.append(std::exchange(next, separator)).append(to_text(item));
-    return text;
-}
-
-// Joins the first `limit` items, and counts the rest: "a, b and 3 more".
-template <class Range, class ToText>
-std::string join_first(const Range& items, std::size_t limit, ToText to_text) {
-    if (items.size() <= limit)
-        return join(items, ", ", to_text);
-    return join(std::span(items).first(limit), ", ", to_text) + " and " +
-           std::to_string(items.size() - limit) + " more";
-}
-
-// Returns a number with its singular or plural noun, such as "1 byte" or "2 bytes".
-std::string pluralize(std::uint64_t number, const char* singular, const char* plural);
 // Returns a share of 1 as a percentage with two decimals.
 std::string percent(double share);
 

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "agent/platform/process/descendants.h"
+#include "swim/base/lists.h"
 
 namespace muster::process {
 
@@ -17,18 +18,14 @@ std::vector<pid_t> unsignallable_descendants(const std::vector<pid_t>& excluded)
 
 std::string describe_processes(const std::vector<pid_t>& pids) {
     constexpr std::size_t max_listed = 8;
-    std::string text = pids.size() == 1 ? "process " : "processes ";
-    for (std::size_t i = 0; i < std::min(pids.size(), max_listed); ++i) {
-        const std::string pid = std::to_string(pids[i]);
-        std::string name;
-        std::getline(std::ifstream("/proc/" + pid + "/comm"), name);
-        // A process chooses its own name, which may contain terminal escapes.
-        std::replace_if(name.begin(), name.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
-        text += (i == 0 ? "" : ", ") + pid + (name.empty() ? "" : " (" + name + ")");
-    }
-    if (pids.size() > max_listed)
-        text += " and " + std::to_string(pids.size() - max_listed) + " more";
-    return text;
+    return (pids.size() == 1 ? "process " : "processes ") +
+           join_first(pids, max_listed, [](pid_t pid) {
+               std::string name;
+               std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/comm"), name);
+               // A process chooses its own name, which may contain terminal escapes.
+               std::ranges::replace_if(name, [](char c) { return c < ' ' || c > '~'; }, '?');
+               return std::to_string(pid) + (name.empty() ? "" : " (" + name + ")");
+           });
 }
 
 std::string survivors_text(const std::vector<pid_t>& pids) {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/platform/format/escape.h"
 #include "cli/commands/keys/fingerprint.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 
 namespace muster::cli {
@@ -20,7 +20,7 @@ api::CountMap primary_counts(std::span<const MemberKeys> members) {
 }
 
 std::string primary_counts_text(const api::CountMap& counts) {
-    return format::join(counts, ", ", [](const auto& each) {
+    return join(counts, ", ", [](const auto& each) {
         return fingerprint(each.first) + " (primary on " + std::to_string(each.second) + ")";
     });
 }

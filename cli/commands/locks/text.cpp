@@ -7,6 +7,7 @@
 #include "agent/platform/format/timestamp.h"
 #include "cli/commands/top/style.h"
 #include "cli/table.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -62,15 +63,13 @@ std::string period_text(std::int64_t start_ns) {
 std::string contention_text(const api::LockInfo& lock, locks::Place place) {
     constexpr std::size_t max_listed = 5;
     const auto name = [](const auto& each) { return each.member + (each.kept ? " (kept)" : ""); };
-    std::string text = (lock.holders.empty() ? "" : "held by ") +
-                       format::join_first(lock.holders, max_listed, name);
+    std::string text =
+        (lock.holders.empty() ? "" : "held by ") + join_first(lock.holders, max_listed, name);
     const auto ahead = static_cast<std::uint64_t>(
         std::count_if(lock.waiters.begin(), lock.waiters.end(),
                       [place](const api::LockWaiter& waiter) { return waiter.place < place; }));
-    if (ahead != 0) {
-        text +=
-            (text.empty() ? "" : "; ") + format::pluralize(ahead, "waiter", "waiters") + " ahead";
-    }
+    if (ahead != 0)
+        append_item(text, pluralize(ahead, "waiter", "waiters") + " ahead", "; ");
     return text.empty() ? "no slot is free" : text;
 }
 

@@ -14,6 +14,7 @@
 #include "cli/commands/services/service_watch.h"
 #include "cli/member_option.h"
 #include "cli/table.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -67,7 +68,7 @@ std::string short_list_cell(const std::vector<std::string>& items) {
     std::size_t omitted = 0;
     for (const std::string& item : items)
         if (text.size() + item.size() < max_cell_size)
-            text.append(text.empty() ? "" : ",").append(item);
+            append_item(text, item, ",");
         else
             ++omitted;
     if (omitted > 0)

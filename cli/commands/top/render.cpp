@@ -15,6 +15,7 @@
 #include "cli/commands/top/rows.h"
 #include "cli/commands/top/style.h"
 #include "cli/table.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -58,7 +59,7 @@ Line bar(const Line& line, std::size_t columns) {
 }
 
 std::string member_total(std::size_t count) {
-    return format::pluralize(count, "member", "members");
+    return pluralize(count, "member", "members");
 }
 
 // ---- Summary lines ----
@@ -142,7 +143,7 @@ Line suspects_line(const Model& model, std::size_t columns, std::int64_t now_ns)
     for (const api::MemberInfo& member : model.members.members) {
         if (member.shown_status() != api::MemberStatus::Suspect)
             continue;
-        text += (text.empty() ? "" : "; ") + printable(member.name);
+        append_item(text, printable(member.name), "; ");
         const history::ChangeRecord* suspicion = model.history.suspicion(member.name);
         if (suspicion == nullptr)
             continue;
@@ -277,7 +278,7 @@ Cells cells_of(const MemberRow& row, std::int64_t now_ns) {
             std::to_string(row.failures),
             row.since_ns != 0 ? coarse_duration(now_ns - row.since_ns) : "-",
             member.endpoint.to_string(),
-            format::join(tag_texts(member), " ")};
+            join(tag_texts(member), " ")};
 }
 
 ColumnWidths widths_of(const std::vector<Cells>& rows, SortOrder order, std::size_t columns) {
@@ -494,7 +495,7 @@ Frame summary_lines(const Model& model, std::size_t columns, std::int64_t now_ns
     if (!problems.empty()) {
         LineBuilder line(columns);
         line.add("Hosts", Style::Bold).go_to(label_width);
-        lines.push_back(line.add(format::join(problems, "; "), Style::Warning).take());
+        lines.push_back(line.add(join(problems, "; "), Style::Warning).take());
     }
     return lines;
 }

@@ -19,6 +19,7 @@
 #include "cli/commands/watch/event_command.h"
 #include "cli/commands/watch/failure_reporter.h"
 #include "cli/commands/watch/hook_environment.h"
+#include "swim/base/lists.h"
 
 namespace muster::cli {
 
@@ -495,7 +496,7 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
     std::string text = options_.command.front() + " failed for change " + seq + " (" +
                        outcome.result.error().text + ")";
     if (outcome.started && ++failures > spec_.retries) {
-        text += " after " + std::to_string(failures) + (failures == 1 ? " attempt" : " attempts");
+        text += " after " + pluralize(failures, "attempt", "attempts");
         if (is_agent_gone_) {
             context_.warn(text + "; it will run again when the agent is back");
             return false;

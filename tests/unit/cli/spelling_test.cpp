@@ -2,6 +2,7 @@
 #include <set>
 
 #include "cli/command_line.h"
+#include "swim/base/lists.h"
 #include "tests/unit/cli/agent.h"
 
 namespace muster::cli {
@@ -97,7 +98,7 @@ TEST_CASE("Spelling: a regex is warned about where a tag must match exactly") {
 std::string spelling_warnings(const std::vector<std::string>& arguments) {
     const auto outcome = parse_command_line(all_commands(), arguments);
     REQUIRE(std::holds_alternative<Invocation>(outcome));
-    return format::join(std::get<Invocation>(outcome).warnings, "\n");
+    return join(std::get<Invocation>(outcome).warnings, "\n");
 }
 
 TEST_CASE("Spelling: typographic dashes and quotes are named, and cause no new error") {

@@ -8,6 +8,7 @@
 #include "swim/base/byte_order.h"
 #include "swim/base/hex.h"
 #include "swim/base/integers.h"
+#include "swim/base/lists.h"
 #include "swim/base/percent.h"
 
 namespace muster {
@@ -59,6 +60,19 @@ TEST_CASE("byte order: writes the low bytes of a number, and reads them back") {
     store_big_endian(0x0405, 2, bytes.data());
     store_little_endian(0x0405, 2, bytes.data() + 2);
     CHECK(bytes == "\x04\x05\x05\x04\x02\x01");
+}
+
+TEST_CASE("lists: separators stand only between items, and the rest is counted") {
+    const std::vector<std::string> names{"a", "b", "c"};
+    CHECK(join(names) == "a, b, c");
+    CHECK(join_first(names, 3, std::identity()) == "a, b, c");
+    CHECK(join_first(names, 1, std::identity()) == "a and 2 more");
+    std::string list;
+    append_item(list, "a");
+    append_item(list, "b", "; ");
+    CHECK(list == "a; b");
+    CHECK(pluralize(0, "key", "keys") == "0 keys");
+    CHECK(pluralize(1, "key", "keys") == "1 key");
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/lists.h"
+
 namespace muster::api {
 
 namespace {
@@ -42,7 +44,7 @@ Error no_instance_error(const PickRequest& request, const services::Picked& pick
     }
     if (picked.ignored_extras > 0) {
         text += "; a pick by key ignores its " +
-                format::pluralize(picked.ignored_extras, "extra instance", "extra instances");
+                pluralize(picked.ignored_extras, "extra instance", "extra instances");
     }
     if (awaited != nullptr)
         text += "; the data of member \"" + format::printable(*awaited) + "\" has not arrived";

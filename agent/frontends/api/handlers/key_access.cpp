@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "agent/frontends/api/protocol/errors.h"
-#include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::api {
 
@@ -16,7 +16,7 @@ bool authorize_key(const UntypedCall& call, BytesView key) {
     ++caller.stats().refused["permission"];
     const std::string allowed =
         prefixes.empty() ? "no keys"
-                         : "only keys that begin with '" + format::join(prefixes, "' or '") + "'";
+                         : "only keys that begin with '" + join(prefixes, "' or '") + "'";
     call.fail(errors::permission_denied_prefix + ("an application may write " + allowed) +
               " (use sudo, or add a prefix to app_prefixes and restart musterd)");
     return false;

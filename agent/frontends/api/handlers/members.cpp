@@ -6,6 +6,7 @@
 #include "agent/frontends/api/handlers/member_list_cache.h"
 #include "agent/frontends/api/handlers/member_search.h"
 #include "agent/frontends/api/protocol/errors.h"
+#include "swim/base/lists.h"
 
 namespace muster::api {
 
@@ -53,8 +54,7 @@ Result<void> join_error(const JoinOutcome& outcome, bool extended) {
         }
         return Error{text};
     }
-    std::string text = std::to_string(outcome.failed.size()) +
-                       (outcome.failed.size() == 1 ? " error occurred:\n" : " errors occurred:\n");
+    std::string text = pluralize(outcome.failed.size(), "error", "errors") + " occurred:\n";
     for (const JoinFailure& failure : outcome.failed)
         text += "\t* Failed to join " + failure.seed + ": " + failure.error + "\n";
     return Error{text + "\n"};

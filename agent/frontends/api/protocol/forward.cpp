@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/forward.h"
 
+#include "swim/base/lists.h"
+
 namespace muster::api {
 
 namespace {
@@ -20,7 +22,7 @@ Result<RemoteAccess> remote_access_for(std::string_view command) {
     for (const auto& [name, access] : forwardable_commands) {
         if (name == command)
             return access;
-        known.append(known.empty() ? "" : ", ").append(name);
+        append_item(known, name);
     }
     return Error{std::string(not_forwardable_prefix) + known};
 }

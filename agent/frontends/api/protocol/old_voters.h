@@ -9,6 +9,7 @@
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster::api {
 
@@ -27,7 +28,7 @@ inline std::string old_voter_warning(const std::vector<Bytes>& names) {
     if (names.empty())
         return "";
     return std::string(names.size() == 1 ? "; if " : "; if one of ") +
-           format::join_first(names, max_named, [](const Bytes& name) { return name; }) +
+           join_first(names, max_named, [](const Bytes& name) { return name; }) +
            " was a voter before a recovery, erase its votes before it starts (see \"Add voters "
            "after a recovery\" in docs/maintain.md)";
 }

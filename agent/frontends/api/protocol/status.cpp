@@ -110,7 +110,7 @@ std::string absent_hosts_text(std::vector<AbsentHost> hosts) {
                                    format::to_rfc3339(*host.since_ns) + ")"
                              : host.name;
     };
-    return std::string(absent_hosts_prefix) + format::join_first(hosts, max_named, describe);
+    return std::string(absent_hosts_prefix) + join_first(hosts, max_named, describe);
 }
 
 std::string absent_hosts_remedy(const std::vector<Bytes>& names) {

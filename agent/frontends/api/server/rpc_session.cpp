@@ -7,6 +7,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/suggest.h"
 #include "swim/base/ascii.h"
+#include "swim/base/lists.h"
 #include "swim/base/lookup.h"
 
 namespace muster::api {
@@ -57,7 +58,7 @@ std::string ignored_fields_warning(const Value::Map& request, const Route& route
     }
     if (!warnings.empty() && route.command->name == "members")
         warnings.emplace_back("to select members, use the command members-filtered");
-    return format::join(warnings, "; ");
+    return join(warnings, "; ");
 }
 
 void log_short_duration(const Value& request, const Route& route, const ServerConfig& config) {
