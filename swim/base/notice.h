@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <source_location>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,24 +21,22 @@ struct Notice {
 
     Notice() = default;
     // A topic, such as a hook's name, separates messages that must not suppress each other. It must
-    // not be chosen by a peer. The compiler supplies the last two arguments.
+    // not be chosen by a peer. The compiler supplies the last argument.
     Notice(Level notice_level, std::string notice_text, std::string notice_topic = {},
-           const char* source_file = __builtin_FILE(), int source_line = __builtin_LINE())
+           std::source_location caller = std::source_location::current())
         : level(notice_level),
           text(std::move(notice_text)),
           topic(std::move(notice_topic)),
-          file(source_file),
-          line(source_line) {}
+          origin(caller) {}
 
     std::string kind() const {
-        return std::string(file) + ':' + std::to_string(line) + ':' + topic;
+        return std::string(origin.file_name()) + ':' + std::to_string(origin.line()) + ':' + topic;
     }
 
     Level level = Level::Info;
     std::string text;  // control characters not yet escaped
     std::string topic;
-    const char* file = "";
-    int line = 0;
+    std::source_location origin;
 };
 
 // A callback that takes notices. Calling it with a level and a text records the caller's line.
@@ -49,8 +48,8 @@ public:
 
     void write(const Notice& notice) const { write_(notice); }
     void operator()(Notice::Level level, std::string text, std::string topic = {},
-                    const char* file = __builtin_FILE(), int line = __builtin_LINE()) const {
-        write_({level, std::move(text), std::move(topic), file, line});
+                    std::source_location caller = std::source_location::current()) const {
+        write_({level, std::move(text), std::move(topic), caller});
     }
 
 private:

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <array>
+#include <concepts>
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -30,14 +31,13 @@ inline constexpr std::size_t max_list_size = 16;
 // ---- Values ----
 
 template <class T>
-using IfNumber =
-    std::enable_if_t<(std::is_unsigned_v<T> && !std::is_same_v<T, bool>) || std::is_enum_v<T>, int>;
+concept Number = (std::unsigned_integral<T> && !std::same_as<T, bool>) || std::is_enum_v<T>;
 
-template <class T, IfNumber<T> = 0>
+template <Number T>
 void encode_value(const T& value, Bytes& out) {
     swim::write_uint(static_cast<std::uint64_t>(value), out);
 }
-template <class T, IfNumber<T> = 0>
+template <Number T>
 bool decode_value(swim::MsgpackReader& reader, T& value) {
     std::uint64_t wide = 0;
     if constexpr (std::is_enum_v<T>) {
