@@ -76,6 +76,11 @@ bool decode_value(swim::MsgpackReader& reader, std::vector<T>& values) {
 
 // ---- Maps ----
 
+// Constrains a description to some types. Its value is const for a FieldWriter, and not for a
+// FieldReader.
+template <class Value, class... Types>
+concept OneOf = (std::same_as<std::remove_const_t<Value>, Types> || ...);
+
 class FieldWriter {
 public:
     template <class T>

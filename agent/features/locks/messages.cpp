@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <type_traits>
 #include <utility>
 
 #include "agent/core/election/timing.h"
@@ -104,8 +103,7 @@ constexpr std::size_t max_page_bytes = 1000;
 // The most bytes that an entry takes besides its two names.
 constexpr std::size_t entry_overhead = 60;
 
-template <class M, class T>
-constexpr bool is = std::is_same_v<std::remove_const_t<M>, T>;
+using election::OneOf;
 
 // These describe a key that is omitted if it has the default value.
 template <class T>
@@ -183,106 +181,139 @@ void describe_reason(election::FieldReader& field, Reason& reason) {
         reason = cause;
 }
 
-// These describe the fields of each kind of message, for both encoding and decoding.
-template <class Fields, class M>
-void describe_request(Fields& field, M& body) {
-    if constexpr (is<M, Keep>)
-        describe_request(field, body.hold);
-    if constexpr (requires { body.name; })
-        field("name", body.name);
-    if constexpr (is<M, Hold> || is<M, Release> || is<M, ClaimJob>)
-        field("id", body.id);
-    if constexpr (is<M, Hold>) {
-        field("limit", body.limit);
-        field("ttl", body.ttl_ms);
-        field("place", body.place);
-        field("token", body.token);
-        field("slot", body.slot);
-        field("cluster", body.cluster);
-    }
-    if constexpr (is<M, Unkeep>) {
-        field("member", body.member);
-        field("token", body.token);
-    }
-    if constexpr (is<M, ListPage>)
-        field("after", body.after);
-    if constexpr (is<M, ClaimJob>) {
-        field("start", body.start);
-        field("period", body.period);
-        field("exit", body.exit_code);
-    }
-    if constexpr (is<M, Revoke> || is<M, RemoveJob>)
-        field("token", body.token);
-    if constexpr (is<M, RemoveJob>)
-        field("hash", body.hash);
-    if constexpr (is<M, JobsPage>)
-        field("first", body.first);
+// Each of these describes the fields of a message, for both encoding and decoding.
+void describe(auto& field, OneOf<Hold> auto& body) {
+    field("name", body.name);
+    field("id", body.id);
+    field("limit", body.limit);
+    field("ttl", body.ttl_ms);
+    field("place", body.place);
+    field("token", body.token);
+    field("slot", body.slot);
+    field("cluster", body.cluster);
 }
 
-template <class Fields, class M>
-void describe_response(Fields& field, M& body) {
-    if constexpr (is<M, Response>) {
-        field("state", body.state);
-        describe_reason(field, body.reason);
-        field("place", body.place);
-        field("token", body.token);
-        field("slot", body.slot);
-        field("cluster", body.cluster);
-        field("ttl", body.ttl_ms);
-        field("grace", body.grace_ms);
-        field("wall", body.wall);
-        describe_entries(field, body.entries);
-        field("more", body.more);
-        describe_jobs(field, body.jobs);
-        field("exit", body.exit_code);
-        describe_optional(field, "advice", body.advice);
-    }
-    if constexpr (is<M, Turn>) {
-        field("id", body.id);
-        field("term", body.term);
-    }
-    if constexpr (is<M, TablePage> || is<M, TableRequest>) {
-        field("cluster", body.cluster);
-        field("term", body.term);
-        field("index", body.index);
-    }
+void describe(auto& field, OneOf<Release> auto& body) {
+    field("name", body.name);
+    field("id", body.id);
 }
 
-template <class Fields, class M>
-void describe_table(Fields& field, M& body) {
-    if constexpr (is<M, MirrorReport>)
-        describe_table(field, body.page);
-    if constexpr (requires { body.epoch; })
-        field("epoch", body.epoch);
-    if constexpr (requires { body.number; })
-        field("number", body.number);
-    if constexpr (requires { body.voter; })
-        field("voter", body.voter);
-    if constexpr (requires { body.nonce; })
-        field("nonce", body.nonce);
-    if constexpr (is<M, MirrorAck>)
-        field("snapshot", body.snapshot);
-    if constexpr (is<M, MirrorPage> || is<M, MirrorAck> || is<M, MirrorRequest>)
-        field("index", body.index);
-    if constexpr (is<M, TablePage> || is<M, MirrorPage>) {
-        field("total", body.total);
-        field("grace", body.grace);
-    }
-    if constexpr (is<M, TablePage> || is<M, MirrorPage> || is<M, MirrorUpdate>)
-        describe_entries(field, body.entries);
+void describe(auto& field, OneOf<Keep> auto& body) {
+    describe(field, body.hold);
 }
 
-template <class Fields, class M>
-void describe(Fields& field, M& message) {
+void describe(auto& field, OneOf<Unkeep> auto& body) {
+    field("name", body.name);
+    field("member", body.member);
+    field("token", body.token);
+}
+
+void describe(auto& field, OneOf<ListPage> auto& body) {
+    field("name", body.name);
+    field("after", body.after);
+}
+
+void describe(auto& field, OneOf<ClaimJob> auto& body) {
+    field("name", body.name);
+    field("id", body.id);
+    field("start", body.start);
+    field("period", body.period);
+    field("exit", body.exit_code);
+}
+
+void describe(auto& field, OneOf<Revoke> auto& body) {
+    field("name", body.name);
+    field("token", body.token);
+}
+
+void describe(auto& field, OneOf<RemoveJob> auto& body) {
+    field("name", body.name);
+    field("token", body.token);
+    field("hash", body.hash);
+}
+
+void describe(auto& field, OneOf<JobsPage> auto& body) {
+    field("first", body.first);
+}
+
+void describe(auto& field, OneOf<Response> auto& body) {
+    field("state", body.state);
+    describe_reason(field, body.reason);
+    field("place", body.place);
+    field("token", body.token);
+    field("slot", body.slot);
+    field("cluster", body.cluster);
+    field("ttl", body.ttl_ms);
+    field("grace", body.grace_ms);
+    field("wall", body.wall);
+    describe_entries(field, body.entries);
+    field("more", body.more);
+    describe_jobs(field, body.jobs);
+    field("exit", body.exit_code);
+    describe_optional(field, "advice", body.advice);
+}
+
+void describe(auto& /*field*/, OneOf<NotLeader> auto& /*body*/) {}
+
+void describe(auto& field, OneOf<Turn> auto& body) {
+    field("id", body.id);
+    field("term", body.term);
+}
+
+void describe(auto& field, OneOf<TablePage> auto& body) {
+    field("cluster", body.cluster);
+    field("term", body.term);
+    field("index", body.index);
+    field("total", body.total);
+    field("grace", body.grace);
+    describe_entries(field, body.entries);
+}
+
+void describe(auto& field, OneOf<TableRequest> auto& body) {
+    field("cluster", body.cluster);
+    field("term", body.term);
+    field("index", body.index);
+}
+
+void describe(auto& field, OneOf<MirrorPage> auto& body) {
+    field("epoch", body.epoch);
+    field("number", body.number);
+    field("nonce", body.nonce);
+    field("index", body.index);
+    field("total", body.total);
+    field("grace", body.grace);
+    describe_entries(field, body.entries);
+}
+
+void describe(auto& field, OneOf<MirrorUpdate> auto& body) {
+    field("epoch", body.epoch);
+    field("number", body.number);
+    describe_entries(field, body.entries);
+}
+
+void describe(auto& field, OneOf<MirrorAck> auto& body) {
+    field("epoch", body.epoch);
+    field("number", body.number);
+    field("voter", body.voter);
+    field("nonce", body.nonce);
+    field("snapshot", body.snapshot);
+    field("index", body.index);
+}
+
+void describe(auto& field, OneOf<MirrorRequest> auto& body) {
+    field("epoch", body.epoch);
+    field("index", body.index);
+}
+
+void describe(auto& field, OneOf<MirrorReport> auto& body) {
+    describe(field, body.page);
+    field("voter", body.voter);
+}
+
+void describe(auto& field, OneOf<Message> auto& message) {
     field("q", message.seq);
     field("n", message.from);
-    std::visit(
-        [&field](auto& body) {
-            describe_request(field, body);
-            describe_response(field, body);
-            describe_table(field, body);
-        },
-        message.body);
+    std::visit([&field](auto& body) { describe(field, body); }, message.body);
 }
 
 // Constructs the alternative of `body` for `kind`. Returns false if the kind is unknown.
@@ -291,29 +322,40 @@ bool make_body(std::size_t kind, Body& body, std::index_sequence<I...> /*all*/) 
     return ((I + 1 == kind && (body.emplace<I>(), true)) || ...);
 }
 
-template <class M>
-std::string validate_body(const M& body) {
-    if constexpr (is<M, ListPage>) {
-        return validate(List{body.name});
-    } else if constexpr (is<M, Response>) {
-        const bool valid =
-            body.state <= State::Taken && body.reason <= last_reason && body.ttl_ms <= max_ttl_ms;
-        return valid ? "" : "state, reason or TTL out of range";
-    } else if constexpr (is<M, TablePage>) {
-        return body.index < body.total && body.total <= max_table_pages ? "" : "page out of range";
-    } else if constexpr (is<M, MirrorPage>) {
-        const bool valid =
-            body.number != 0 && body.index < body.total && body.total <= max_mirror_pages;
-        return valid ? "" : "page out of range";
-    } else if constexpr (is<M, MirrorReport>) {
-        return validate_body(body.page);
-    } else if constexpr (is<M, NotLeader> || is<M, Turn> || is<M, TableRequest> ||
-                         is<M, JobsPage> || is<M, MirrorUpdate> || is<M, MirrorAck> ||
-                         is<M, MirrorRequest>) {
-        return "";
-    } else {
-        return validate(body);
-    }
+std::string validate_body(
+    const OneOf<Hold, Release, Keep, Unkeep, ClaimJob, Revoke, RemoveJob> auto& request) {
+    return validate(request);
+}
+
+std::string validate_body(const ListPage& body) {
+    return validate(List{body.name});
+}
+
+std::string validate_body(const Response& body) {
+    if (body.state > State::Taken || body.reason > last_reason || body.ttl_ms > max_ttl_ms)
+        return "state, reason or TTL out of range";
+    return "";
+}
+
+std::string validate_body(const TablePage& body) {
+    if (body.index >= body.total || body.total > max_table_pages)
+        return "page out of range";
+    return "";
+}
+
+std::string validate_body(const MirrorPage& body) {
+    if (body.number == 0 || body.index >= body.total || body.total > max_mirror_pages)
+        return "page out of range";
+    return "";
+}
+
+std::string validate_body(const MirrorReport& body) {
+    return validate_body(body.page);
+}
+
+std::string validate_body(const OneOf<NotLeader, Turn, TableRequest, JobsPage, MirrorUpdate,
+                                      MirrorAck, MirrorRequest> auto& /*body*/) {
+    return "";
 }
 
 }  // namespace
