@@ -19,8 +19,8 @@ public:
 
     // Declares the options and arguments, and binds them to this object's fields.
     virtual void declare(FlagSet& /*flags*/) {}
-    // Checks the parsed values against each other. Returns a usage error, or an empty string.
-    virtual std::string validate(bool /*json*/) { return {}; }
+    // Checks the parsed values against each other. A failure is a usage error.
+    virtual Result<void> validate(bool /*json*/) { return {}; }
     virtual ExitStatus run(const Context& context) = 0;
 };
 

@@ -367,8 +367,8 @@ std::variant<Invocation, Usage> Parser::parse() {
     }
     if (level.command == nullptr)
         return help(ExitStatus::Usage, level.name());
-    if (const std::string error = level.command->validate(options_.json()); !error.empty())
-        return usage_error(level.name(), error);
+    if (const Result<void> valid = level.command->validate(options_.json()); !valid)
+        return usage_error(level.name(), valid.error().text);
     // Everyone on the host can see a token on a command line.
     const char* const token = std::getenv("MUSTER_RPC_AUTH");  // NOLINT(concurrency-mt-unsafe)
     if (token != nullptr && app_.count("--rpc-auth") == 0)

@@ -141,21 +141,22 @@ struct WaitForCluster final : Command {
         flags.option("--timeout", "DURATION", timeout, "give up after this long").required();
     }
 
-    std::string validate(bool /*json*/) override {
+    Result<void> validate(bool /*json*/) override {
         for (const std::string& text : member_flags) {
             const std::size_t equals = text.rfind('=');  // a name may contain '='
             if (equals == std::string::npos && !text.empty()) {
                 if (!needs_service())
                     conditions.statuses.emplace_back(text, "alive");
                 else if (!std::exchange(service.member, text).empty())
-                    return "--member: only one member can limit --service";
+                    return Error{"--member: only one member can limit --service"};
                 continue;
             }
             const std::string status = format::keyword(text.substr(equals + 1));
             if (equals == 0 || equals == std::string::npos || !is_member_status(status)) {
-                return "--member: expected NAME=STATUS with the status alive, suspect, leaving, "
-                       "left, failed or none, got '" +
-                       text + "'";
+                return Error{
+                    "--member: expected NAME=STATUS with the status alive, suspect, leaving, "
+                    "left, failed or none, got '" +
+                    text + "'"};
             }
             conditions.statuses.emplace_back(text.substr(0, equals), status);
         }
@@ -163,8 +164,9 @@ struct WaitForCluster final : Command {
             ring_agreed) {
             return {};
         }
-        return "a condition is required: --members, --member, --service, --leader, --voters or "
-               "--ring-agreed";
+        return Error{
+            "a condition is required: --members, --member, --service, --leader, --voters or "
+            "--ring-agreed"};
     }
 
     bool needs_service() const { return !service.name.service.empty(); }

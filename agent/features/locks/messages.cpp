@@ -40,8 +40,8 @@ static void encode_value(const TableEntry& value, Bytes& out) {
 static bool decode_value(swim::MsgpackReader& reader, TableEntry& value) {
     return decode_tuple(reader, value.name, value.member, value.id, value.limit, value.ttl_ms,
                         value.place, value.token, value.slot, value.left_ms) &&
-           validate(Hold{value.name, value.id, value.limit, value.ttl_ms}).empty() &&
-           value.ttl_ms != 0 && value.slot < max_limit && value.left_ms <= max_left_ms;
+           validate(Hold{value.name, value.id, value.limit, value.ttl_ms}) && value.ttl_ms != 0 &&
+           value.slot < max_limit && value.left_ms <= max_left_ms;
 }
 
 static void encode_value(const GraceLeft& value, Bytes& out) {
@@ -322,40 +322,40 @@ bool make_body(std::size_t kind, Body& body, std::index_sequence<I...> /*all*/) 
     return ((I + 1 == kind && (body.emplace<I>(), true)) || ...);
 }
 
-std::string validate_body(
+Result<void> validate_body(
     const OneOf<Hold, Release, Keep, Unkeep, ClaimJob, Revoke, RemoveJob> auto& request) {
     return validate(request);
 }
 
-std::string validate_body(const ListPage& body) {
+Result<void> validate_body(const ListPage& body) {
     return validate(List{body.name});
 }
 
-std::string validate_body(const Response& body) {
+Result<void> validate_body(const Response& body) {
     if (body.state > State::Taken || body.reason > last_reason || body.ttl_ms > max_ttl_ms)
-        return "state, reason or TTL out of range";
-    return "";
+        return Error{"state, reason or TTL out of range"};
+    return {};
 }
 
-std::string validate_body(const TablePage& body) {
+Result<void> validate_body(const TablePage& body) {
     if (body.index >= body.total || body.total > max_table_pages)
-        return "page out of range";
-    return "";
+        return Error{"page out of range"};
+    return {};
 }
 
-std::string validate_body(const MirrorPage& body) {
+Result<void> validate_body(const MirrorPage& body) {
     if (body.number == 0 || body.index >= body.total || body.total > max_mirror_pages)
-        return "page out of range";
-    return "";
+        return Error{"page out of range"};
+    return {};
 }
 
-std::string validate_body(const MirrorReport& body) {
+Result<void> validate_body(const MirrorReport& body) {
     return validate_body(body.page);
 }
 
-std::string validate_body(const OneOf<NotLeader, Turn, TableRequest, JobsPage, MirrorUpdate,
-                                      MirrorAck, MirrorRequest> auto& /*body*/) {
-    return "";
+Result<void> validate_body(const OneOf<NotLeader, Turn, TableRequest, JobsPage, MirrorUpdate,
+                                       MirrorAck, MirrorRequest> auto& /*body*/) {
+    return {};
 }
 
 }  // namespace
@@ -385,11 +385,12 @@ Result<Message> decode_message(BytesView bytes) {
     }
     election::FieldReader reader(bytes.substr(3));
     describe(reader, message);
-    std::string error = reader.error();
-    if (error.empty())
-        error = std::visit([](const auto& body) { return validate_body(body); }, message.body);
-    if (!error.empty())
-        return Error{"lock message: " + error};
+    const Result<void> valid =
+        reader.error().empty()
+            ? std::visit([](const auto& body) { return validate_body(body); }, message.body)
+            : Error{reader.error()};
+    if (!valid)
+        return Error{"lock message: " + valid.error().text};
     return message;
 }
 

@@ -86,10 +86,11 @@ std::string error_text(const Body& request, const Response& response) {
 
 void Relay::submit(TimePoint now, RequestId id, const Request& request) {
     Pending pending{id, NotLeader{}};
-    if (std::string error = std::visit([](const auto& each) { return validate(each); }, request);
-        !error.empty()) {
+    if (const Result<void> valid =
+            std::visit([](const auto& each) { return validate(each); }, request);
+        !valid) {
         finish(pending, {State::Refused, Reason::Invalid});
-        replies_.back().error = std::move(error);
+        replies_.back().error = valid.error().text;
         return;
     }
     std::visit(

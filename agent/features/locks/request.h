@@ -18,6 +18,7 @@
 #include "agent/core/election/ids.h"
 #include "swim/base/bytes.h"
 #include "swim/base/lookup.h"
+#include "swim/base/result.h"
 #include "swim/base/time.h"
 
 namespace muster::locks {
@@ -244,55 +245,63 @@ struct Reply {
     std::optional<std::uint8_t> exit_code = {};  // Taken: that of the run, once it has reported it
 };
 
-// These return why a request is invalid, or an empty string if it is valid.
-inline std::string validate_name(BytesView name) {
+inline Result<void> validate_name(BytesView name) {
     if (name.empty() || name.size() > max_name_size)
-        return "the name must have 1 to 64 bytes, got " + std::to_string(name.size());
-    return "";
+        return Error{"the name must have 1 to 64 bytes, got " + std::to_string(name.size())};
+    return {};
 }
-inline std::string validate(const Release& request) {
-    return request.id == 0 ? "the ID must not be 0" : validate_name(request.name);
+inline Result<void> validate(const Release& request) {
+    if (request.id == 0)
+        return Error{"the ID must not be 0"};
+    return validate_name(request.name);
 }
-inline std::string validate(const Hold& request) {
+inline Result<void> validate(const Hold& request) {
     if (request.limit == 0 || request.limit > max_limit)
-        return "the limit must be 1 to 256, got " + std::to_string(request.limit);
+        return Error{"the limit must be 1 to 256, got " + std::to_string(request.limit)};
     const std::uint32_t ttl = request.ttl_ms;
     if (ttl != 0 && (ttl < min_ttl_ms || ttl > max_ttl_ms || ttl % 1000 != 0))
-        return "the TTL must be 2 to 60 whole seconds, got " + std::to_string(ttl) + " ms";
+        return Error{"the TTL must be 2 to 60 whole seconds, got " + std::to_string(ttl) + " ms"};
     if (request.slot >= max_limit)
-        return "the slot must be 0 to 255, got " + std::to_string(request.slot);
+        return Error{"the slot must be 0 to 255, got " + std::to_string(request.slot)};
     return validate(Release{request.name, request.id});
 }
-inline std::string validate(const Keep& request) {
+inline Result<void> validate(const Keep& request) {
     return validate(request.hold);
 }
-inline std::string validate(const Unkeep& request) {
-    return request.member.size() > 255 ? "the member's name must have at most 255 bytes"
-                                       : validate_name(request.name);
+inline Result<void> validate(const Unkeep& request) {
+    if (request.member.size() > 255)
+        return Error{"the member's name must have at most 255 bytes"};
+    return validate_name(request.name);
 }
-inline std::string validate(const List& request) {
-    return request.name.empty() ? "" : validate_name(request.name);
+inline Result<void> validate(const List& request) {
+    if (request.name.empty())
+        return {};
+    return validate_name(request.name);
 }
-inline std::string validate(const ClaimJob& request) {
+inline Result<void> validate(const ClaimJob& request) {
     if (request.period < min_period_s || request.period > max_period_s) {
-        return "the period must be 1 minute to 366 days, got " + std::to_string(request.period) +
-               " s";
+        return Error{"the period must be 1 minute to 366 days, got " +
+                     std::to_string(request.period) + " s"};
     }
     if (request.start > UINT32_MAX - request.period)
-        return "the period must end before the year 2106 (check this host's clock)";
+        return Error{"the period must end before the year 2106 (check this host's clock)"};
     return validate(Release{request.name, request.id});
 }
-inline std::string validate(const Revoke& request) {
-    return request.token == 0 ? "the token must not be 0" : validate_name(request.name);
+inline Result<void> validate(const Revoke& request) {
+    if (request.token == 0)
+        return Error{"the token must not be 0"};
+    return validate_name(request.name);
 }
-inline std::string validate(const ListJobs& /*request*/) {
-    return "";
+inline Result<void> validate(const ListJobs& /*request*/) {
+    return {};
 }
-inline std::string validate(const RemoveJob& request) {
-    return request.name.empty() && request.hash != 0 ? "" : validate_name(request.name);
+inline Result<void> validate(const RemoveJob& request) {
+    if (request.name.empty() && request.hash != 0)
+        return {};
+    return validate_name(request.name);
 }
-inline std::string validate(const Cancel& /*request*/) {
-    return "";
+inline Result<void> validate(const Cancel& /*request*/) {
+    return {};
 }
 
 // ---- Status ----

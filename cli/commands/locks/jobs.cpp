@@ -20,10 +20,7 @@ struct RemoveJobCommand final : Command {
         flags.argument("NAME", request.name, "the job").not_empty();
         flags.option("--id", "ID", request.id, "the job's ID, if its name is unknown").not_empty();
     }
-    std::string validate(bool /*json*/) override {
-        const Result<void> result = request.validate();
-        return result ? "" : result.error().text;
-    }
+    Result<void> validate(bool /*json*/) override { return request.validate(); }
     ExitStatus run(const Context& context) override {
         const Result<api::LockReply> reply =
             request_until_handled(context, commands::job_remove, request, default_retry_time);

@@ -15,7 +15,8 @@ namespace {
 
 Flag& declare_lock_name(FlagSet& flags, std::string& name, std::string_view help) {
     return flags.argument("NAME", name, help).not_empty().check([](const std::string& text) {
-        return locks::validate_name(text);
+        const Result<void> valid = locks::validate_name(text);
+        return valid ? "" : valid.error().text;
     });
 }
 
@@ -63,14 +64,13 @@ struct LockCommand final : Command {
         declare_child_flags(flags, options.children, "--keep");
         flags.argument("CMD", options.command, "the command and its arguments").required();
     }
-    std::string validate(bool /*json*/) override {
+    Result<void> validate(bool /*json*/) override {
         // The cluster's default is not known yet, so reject only what no TTL allows.
-        const Result<void> fits = validate_lock_terms(
+        Result<void> fits = validate_lock_terms(
             options, options.ttl.value_or(std::chrono::milliseconds(locks::max_ttl_ms)));
-        if (fits)
-            return {};
-        return options.ttl ? fits.error().text
-                           : "--grace is too long for the longest TTL, which is 60s";
+        if (fits || options.ttl)
+            return fits;
+        return Error{"--grace is too long for the longest TTL, which is 60s"};
     }
     ExitStatus run(const Context& context) override { return run_under_lock(context, options); }
 };
@@ -143,11 +143,13 @@ struct OnceCommand final : Command {
                      "try this long to reach the agent and the leader (default: 30s)");
         flags.argument("CMD", options.command, "the command and its arguments").required();
     }
-    std::string validate(bool /*json*/) override {
+    Result<void> validate(bool /*json*/) override {
         if (options.schedule.offset >= options.schedule.every)
-            return "--offset: must be less than --every";
+            return Error{"--offset: must be less than --every"};
         const Result<void> known = check_time_zone(options.schedule.zone);
-        return known ? "" : "--time-zone: " + known.error().text;
+        if (!known)
+            return Error{"--time-zone: " + known.error().text};
+        return {};
     }
     ExitStatus run(const Context& context) override { return run_once(context, options); }
 };

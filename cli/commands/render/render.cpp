@@ -141,12 +141,14 @@ public:
         output_.declare(flags);
     }
 
-    std::string validate(bool json) override {
+    Result<void> validate(bool json) override {
         if (std::error_code ignored; std::filesystem::equivalent(path_, output_.file, ignored))
-            return "--write would overwrite the template";
+            return Error{"--write would overwrite the template"};
         if (const auto view = make_cluster_view({}, {}, {}, filter_); !view)
-            return view.error().text;
-        return json ? "the template determines the format; for JSON, use --escape json" : "";
+            return view.error();
+        if (json)
+            return Error{"the template determines the format; for JSON, use --escape json"};
+        return {};
     }
 
     ExitStatus run(const Context& context) override {

@@ -70,12 +70,12 @@ struct RunService final : Command {
         declare_child_flags(flags, children);
         flags.argument("CMD", command, "the command and its arguments").required();
     }
-    std::string validate(bool /*json*/) override {
+    Result<void> validate(bool /*json*/) override {
         if (const Result<void> result = request.validate(); !result)
-            return result.error().text;
+            return result.error();
         if (!linger || *linger <= std::chrono::hours(1))
             return {};
-        return "--linger: must be at most 1h, got " + format::duration_to_string(*linger);
+        return Error{"--linger: must be at most 1h, got " + format::duration_to_string(*linger)};
     }
     ExitStatus run(const Context& context) override {
         return run_service(context, request, readiness, command, linger, children);
@@ -126,19 +126,19 @@ struct DrainService final : Command {
         member.declare(flags);
     }
     // A single word is the instance, as in released versions, even if it is `on`.
-    std::string validate(bool /*json*/) override {
+    Result<void> validate(bool /*json*/) override {
         if (request.undo)
             return {};
         if (words.size() == 2 && !is_switch(words.front()))
             std::swap(words.front(), words.back());
         if (words.empty() || words.size() > 2 || (words.size() == 2 && !is_switch(words.front())))
-            return "expected on or off, and NAME[.ID]";
+            return Error{"expected on or off, and NAME[.ID]"};
         request.undo = words.size() == 2 && words.front() == "off";
         if (request.undo && request.time > Duration::zero())
-            return "--for cannot be combined with off";
+            return Error{"--for cannot be combined with off"};
         const Result<cluster::InstanceName> name = cluster::InstanceName::parse(words.back());
         if (!name)
-            return "NAME[.ID]: " + name.error().text;
+            return Error{"NAME[.ID]: " + name.error().text};
         request.name = name->service;
         request.id = name->id;
         return {};
@@ -170,10 +170,7 @@ struct TagService final : Command {
         flags.toggle("--reset", request.reset, "first return to the declared tags");
         member.declare(flags);
     }
-    std::string validate(bool /*json*/) override {
-        const Result<void> valid = request.validate();
-        return valid ? "" : valid.error().text;
-    }
+    Result<void> validate(bool /*json*/) override { return request.validate(); }
     ExitStatus run(const Context& context) override {
         const auto reply = member.request(context, commands::service_tags, request);
         return context.show(reply, [](const api::ServiceTagsReply& each) {

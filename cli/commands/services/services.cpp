@@ -216,15 +216,15 @@ struct ListServices final : Command {
 
     bool is_for_proxy() const { return output_format != "text" && output_format != "json"; }
 
-    std::string validate(bool json) override {
+    Result<void> validate(bool json) override {
         request.local = request.local || !member.name.empty();
         if (output_format.empty())
             output_format = json ? "json" : "text";
         if (json && output_format != "json")
-            return "--format can be given only once";
+            return Error{"--format can be given only once"};
         // Otherwise any member could add a block, and so redefine a name that the proxy uses.
         if (request.name.empty() && is_for_proxy())
-            return "--format " + output_format + " requires NAME";
+            return Error{"--format " + output_format + " requires NAME"};
         return {};
     }
 

@@ -165,9 +165,12 @@ struct ShowTop final : Command {
     void declare(FlagSet& flags) override {
         flags.toggle("--once", once, "print one snapshot and exit");
     }
-    std::string validate(bool json) override {
-        return json ? "--format: top has no JSON output; use members, leader, ring show or history"
-                    : "";
+    Result<void> validate(bool json) override {
+        if (json) {
+            return Error{
+                "--format: top has no JSON output; use members, leader, ring show or history"};
+        }
+        return {};
     }
     ExitStatus run(const Context& context) override {
         // Poll before taking over the screen, so that an unreachable agent is an ordinary error.

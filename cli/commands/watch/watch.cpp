@@ -73,17 +73,17 @@ struct WatchCommand final : Command {
             .needs("CMD");
     }
 
-    std::string validate(bool /*json*/) override {
+    Result<void> validate(bool /*json*/) override {
         if (const auto events = api::watched_events(on); !events)
-            return "--on: " + events.error().text;
+            return Error{"--on: " + events.error().text};
         if (timeout && (*timeout <= Duration::zero() || *timeout > hooks::max_timeout)) {
-            return "--timeout: must be greater than 0 and at most 24h, got " +
-                   format::duration_to_string(*timeout);
+            return Error{"--timeout: must be greater than 0 and at most 24h, got " +
+                         format::duration_to_string(*timeout)};
         }
         if (shutdown_grace &&
             (*shutdown_grace < Duration::zero() || *shutdown_grace > hooks::max_timeout)) {
-            return "--shutdown-grace: must be from 0s to 24h, got " +
-                   format::duration_to_string(*shutdown_grace);
+            return Error{"--shutdown-grace: must be from 0s to 24h, got " +
+                         format::duration_to_string(*shutdown_grace)};
         }
         const bool is_default = name.empty();
         reports_failures = !is_default && !cursor.empty();
@@ -91,8 +91,9 @@ struct WatchCommand final : Command {
             name = cursor.empty() ? "watch" : cursor.substr(cursor.rfind('/') + 1);
         if (command.empty() || hooks::is_valid_name(name))
             return {};
-        return "--name: invalid name '" + name + (is_default ? "' (the cursor's file name)" : "'") +
-               ": use 1 to 64 letters, digits, '-', '_' or '.', not starting with '-' or '.'";
+        return Error{
+            "--name: invalid name '" + name + (is_default ? "' (the cursor's file name)" : "'") +
+            ": use 1 to 64 letters, digits, '-', '_' or '.', not starting with '-' or '.'"};
     }
 
     ExitStatus run(const Context& context) override;

@@ -67,7 +67,7 @@ struct FlagRecorder final : Command {
             });
         }
     }
-    std::string validate(bool json) override { return real->validate(json); }
+    Result<void> validate(bool json) override { return real->validate(json); }
     ExitStatus run(const Context& /*context*/) override { return ExitStatus::Error; }
 };
 

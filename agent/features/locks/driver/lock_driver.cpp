@@ -102,7 +102,7 @@ bool LockDriver::receive(TimePoint now, const swim::UserMessage& message) {
 
 void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& request, Effects&) {
     const bool is_valid =
-        std::visit([](const auto& each) { return locks::validate(each).empty(); }, request);
+        std::visit([](const auto& each) { return locks::validate(each).has_value(); }, request);
     // A node that is its own only seed may be a rebuilt one, whose cluster has voters.
     const bool knows_voters =
         joins_.has_seeds() ? joins_.phase() == StartPhase::Joined : knows_cluster(joins_.phase());

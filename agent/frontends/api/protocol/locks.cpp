@@ -27,12 +27,6 @@ bool is_whole_seconds(Duration time, Duration min, Duration max) {
     return time >= min && time <= max && time % std::chrono::seconds(1) == Duration::zero();
 }
 
-template <class Request>
-Result<void> check_lock_request(const Request& request) {
-    const std::string problem = locks::validate(request);
-    return problem.empty() ? Result<void>() : Error{problem};
-}
-
 }  // namespace
 
 // The numbers are checked here, before to_hold() narrows them.
@@ -53,7 +47,7 @@ Result<void> LockRequest::validate() const {
         return Error{
             "field ClusterID is missing: send it together with Token, as in the last reply"};
     }
-    return check_lock_request(to_hold());
+    return locks::validate(to_hold());
 }
 
 locks::Hold LockRequest::to_hold() const {
@@ -69,11 +63,11 @@ locks::Hold LockRequest::to_hold() const {
 }
 
 Result<void> LockReleaseRequest::validate() const {
-    return check_lock_request(locks::Release{name, id});
+    return locks::validate(locks::Release{name, id});
 }
 
 Result<void> LockUnkeepRequest::validate() const {
-    return check_lock_request(locks::Unkeep{name, member, token});
+    return locks::validate(locks::Unkeep{name, member, token});
 }
 
 Result<void> JobClaimRequest::validate() const {
@@ -85,7 +79,7 @@ Result<void> JobClaimRequest::validate() const {
     }
     if (start == 0)
         return Error{"field Start is missing (the start of the period, in seconds since 1970)"};
-    return check_lock_request(to_claim());
+    return locks::validate(to_claim());
 }
 
 locks::ClaimJob JobClaimRequest::to_claim() const {
@@ -105,7 +99,7 @@ locks::ClaimJob JobFinishRequest::to_claim() const {
 }
 
 Result<void> LockRevokeRequest::validate() const {
-    return check_lock_request(locks::Revoke{name, token});
+    return locks::validate(locks::Revoke{name, token});
 }
 
 Result<void> JobRemoveRequest::validate() const {
@@ -114,7 +108,7 @@ Result<void> JobRemoveRequest::validate() const {
     const locks::RemoveJob removal = to_removal();
     if (name.empty() && removal.hash == 0)
         return Error{"a job's ID has 12 hex digits (see `muster jobs`)"};
-    return check_lock_request(removal);
+    return locks::validate(removal);
 }
 
 locks::RemoveJob JobRemoveRequest::to_removal() const {
@@ -123,7 +117,7 @@ locks::RemoveJob JobRemoveRequest::to_removal() const {
 }
 
 Result<void> LocksRequest::validate() const {
-    return check_lock_request(locks::List{name});
+    return locks::validate(locks::List{name});
 }
 
 LocksReply LocksReply::of(const std::vector<muster::locks::Entry>& entries) {
