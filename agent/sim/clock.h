@@ -1,5 +1,5 @@
 // Clock is the local clock of a simulated host. A node sees only this clock, never world time. Each
-// clock has its own offset and rate, and can jump forward. Like the real election clock, it never
+// clock has its own offset and rate, and can jump forward. Like the agent's real clock, it never
 // goes backwards.
 //
 // It uses only integer arithmetic, so results are identical on every machine and in every build.

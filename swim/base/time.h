@@ -1,8 +1,8 @@
 // Time types for pure code, which receives the current time as an argument.
 //
-// ElectionClock has no now(), so code that includes only this header cannot read a clock. The agent
-// supplies a clock that is not slewed and keeps counting during a suspend. The simulator supplies a
-// virtual clock.
+// MonotonicClock has no now(), so code that includes only this header cannot read a clock. The
+// agent supplies a clock that is not slewed and keeps counting during a suspend. The simulator
+// supplies a virtual clock.
 #pragma once
 
 #include <chrono>
@@ -11,14 +11,14 @@ namespace muster {
 
 using Duration = std::chrono::nanoseconds;
 
-struct ElectionClock {
+struct MonotonicClock {
     using duration = Duration;
     using rep = duration::rep;
     using period = duration::period;
     static constexpr bool is_steady = true;
 };
 
-using TimePoint = std::chrono::time_point<ElectionClock, Duration>;
+using TimePoint = std::chrono::time_point<MonotonicClock, Duration>;
 
 // A deadline that never expires.
 inline constexpr TimePoint never = TimePoint::max();

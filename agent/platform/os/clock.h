@@ -1,4 +1,4 @@
-// Clock reads the election clock (ElectionClock in swim/base/time.h) from the kernel. It is the
+// Clock reads MonotonicClock (swim/base/time.h) from the kernel. It is the
 // agent's only source of the current TimePoint.
 //
 //     now = MONOTONIC_RAW + (BOOTTIME - MONOTONIC), never less than the previous result
