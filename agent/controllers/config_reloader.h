@@ -19,8 +19,8 @@ namespace muster {
 class ConfigReloader final : public api::ConfigBackend {
 public:
     struct Rings {
-        std::vector<ring::RingSettings> configured;
-        std::function<void(const std::vector<ring::RingSettings>&)> replace;
+        std::vector<ring::RingConfig> configured;
+        std::function<void(const std::vector<ring::RingConfig>&)> replace;
     };
 
     struct Source {

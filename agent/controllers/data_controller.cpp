@@ -23,10 +23,10 @@ bool lacks_latest(data::State state) {
 
 // Returns, by ring, the live members that have extra instances of its service.
 std::map<Bytes, std::vector<Bytes>> extras_ignored_by_rings(const NodeDriver& driver) {
-    std::vector<const ring::RingSettings*> rings;
+    std::vector<const ring::RingConfig*> rings;
     for (const ring::Tracker& tracker : driver.node().rings().all())
-        if (!tracker.settings().service.empty())
-            rings.push_back(&tracker.settings());
+        if (!tracker.config().service.empty())
+            rings.push_back(&tracker.config());
     std::map<Bytes, std::vector<Bytes>> ignored;
     for (const MemberView& member : driver.members()) {
         if (rings.empty() || member.status != cluster::Status::Alive || member.data == nullptr ||
@@ -34,12 +34,12 @@ std::map<Bytes, std::vector<Bytes>> extras_ignored_by_rings(const NodeDriver& dr
             continue;
         }
         const std::vector<services::Instance> instances = services::instances_of(host_of(member));
-        for (const ring::RingSettings* settings : rings) {
+        for (const ring::RingConfig* ring_config : rings) {
             if (std::any_of(instances.begin(), instances.end(), [&](const auto& each) {
-                    return each.extra && each.name.service == settings->service &&
-                           each.has_tags(settings->filter);
+                    return each.extra && each.name.service == ring_config->service &&
+                           each.has_tags(ring_config->filter);
                 })) {
-                ignored[settings->name].emplace_back(member.name);
+                ignored[ring_config->name].emplace_back(member.name);
             }
         }
     }

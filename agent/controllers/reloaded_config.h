@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agent/core/cluster/tags/tags.h"
-#include "agent/core/ring/settings.h"
+#include "agent/core/ring/config.h"
 #include "agent/features/hooks/spec.h"
 #include "agent/features/services/spec.h"
 #include "agent/frontends/api/protocol/status.h"
@@ -37,7 +37,7 @@ struct ReloadedConfig {
     std::vector<std::string> needs_restart;  // one phrase for each other setting that changed
     std::vector<api::ConfigEntry> entries;   // the whole new configuration
     std::vector<services::Spec> services = {};
-    std::vector<ring::RingSettings> rings = {};
+    std::vector<ring::RingConfig> rings = {};
     std::vector<std::string> warnings = {};  // for the client that asked for the reload
     CompareConfigFiles compare_files = {};
     bool enables_extra_instances = false;  // the running agent has them off

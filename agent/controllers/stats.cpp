@@ -186,7 +186,7 @@ Section messages(const NodeStats& node) {
 // Adds the ring sections, each keyed by ring name.
 void add_ring_sections(const ring::Rings& rings, api::Stats& stats) {
     for (const ring::Tracker& view : rings.all()) {
-        const std::string name(view.settings().name);
+        const std::string name(view.config().name);
         stats["ring_members"][name] = std::to_string(view.in_use()->members().size());
         stats["ring_changes"][name] = std::to_string(view.changes());
         stats["ring_fingerprints"][name] = ring::fingerprint_text(view.in_use()->fingerprint());

@@ -318,9 +318,10 @@ bool ServiceMonitor::is_offered_elsewhere(BytesView service, const cluster::Tags
 bool ServiceMonitor::can_spare(BytesView service) const {
     const Node& node = driver_.node();
     const auto needs_this_member = [&](const ring::Tracker& tracker) {
-        const ring::RingSettings& settings = tracker.settings();
-        return settings.service == service && services::has_tags(node.tags(), settings.filter) &&
-               !is_offered_elsewhere(service, settings.filter);
+        const ring::RingConfig& ring_config = tracker.config();
+        return ring_config.service == service &&
+               services::has_tags(node.tags(), ring_config.filter) &&
+               !is_offered_elsewhere(service, ring_config.filter);
     };
     const std::vector<ring::Tracker>& rings = node.rings().all();
     return is_offered_elsewhere(service) &&

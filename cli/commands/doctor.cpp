@@ -7,7 +7,7 @@
 #include <set>
 #include <thread>
 
-#include "agent/core/ring/settings.h"
+#include "agent/core/ring/config.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/old_voters.h"
 #include "agent/frontends/api/protocol/ring.h"

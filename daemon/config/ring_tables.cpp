@@ -15,7 +15,7 @@ std::string origin_prefix(const Origin& origin) {
 }
 
 // Stores one value in `text`, or returns an error. The TOML reader has already checked its type.
-Result<void> store_ring_value(const ConfigValue& setting, ring::RawRingSettings& text) {
+Result<void> store_ring_value(const ConfigValue& setting, ring::RawRingConfig& text) {
     const std::string& value = setting.values.empty() ? std::string() : setting.values.front();
     const std::string_view key = setting.option->key;
     if (key == "filter") {
@@ -34,15 +34,15 @@ Result<void> store_ring_value(const ConfigValue& setting, ring::RawRingSettings&
             return Error{"settle: " + duration.error().text};
         text.settle = *duration;
     } else {
-        const std::pair<std::string_view, std::optional<std::string> ring::RawRingSettings::*>
+        const std::pair<std::string_view, std::optional<std::string> ring::RawRingConfig::*>
             texts[] = {
-                {"name", &ring::RawRingSettings::name},
-                {"algorithm", &ring::RawRingSettings::algorithm},
-                {"vnodes", &ring::RawRingSettings::vnodes},
-                {"replicas", &ring::RawRingSettings::replicas},
-                {"zone_tag", &ring::RawRingSettings::zone_tag},
-                {"weight_tag", &ring::RawRingSettings::weight_tag},
-                {"service", &ring::RawRingSettings::service},
+                {"name", &ring::RawRingConfig::name},
+                {"algorithm", &ring::RawRingConfig::algorithm},
+                {"vnodes", &ring::RawRingConfig::vnodes},
+                {"replicas", &ring::RawRingConfig::replicas},
+                {"zone_tag", &ring::RawRingConfig::zone_tag},
+                {"weight_tag", &ring::RawRingConfig::weight_tag},
+                {"service", &ring::RawRingConfig::service},
             };
         for (const auto& [field_key, member] : texts)
             if (field_key == key)
@@ -104,12 +104,12 @@ const std::vector<Option>& ring_options() {
     return options;
 }
 
-std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>& tables,
-                                                  std::vector<std::string>& errors) {
-    std::vector<ring::RingSettings> rings;
+std::vector<ring::RingConfig> parse_ring_tables(const std::vector<ConfigTable>& tables,
+                                                std::vector<std::string>& errors) {
+    std::vector<ring::RingConfig> rings;
     std::vector<const ConfigTable*> accepted;
     for (const ConfigTable& table : tables) {
-        ring::RawRingSettings text;
+        ring::RawRingConfig text;
         const std::size_t before = errors.size();
         for (const ConfigValue& setting : table.values)
             if (const auto result = store_ring_value(setting, text); !result)
@@ -117,7 +117,7 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         if (errors.size() > before)
             continue;
         std::string_view invalid_key;
-        const Result<ring::RingSettings> ring = ring::settings_of(text, &invalid_key);
+        const Result<ring::RingConfig> ring = ring::parse_config(text, &invalid_key);
         if (!ring) {
             errors.push_back(origin_prefix(origin_of_key(invalid_key, table)) + ring.error().text);
             continue;

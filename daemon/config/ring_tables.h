@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/core/ring/settings.h"
+#include "agent/core/ring/config.h"
 #include "daemon/config/origin.h"
 
 namespace muster {
@@ -13,7 +13,7 @@ namespace muster {
 const std::vector<Option>& ring_options();
 
 // Returns the rings that `tables` define. Appends errors, each with its file and line, to `errors`.
-std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>& tables,
-                                                  std::vector<std::string>& errors);
+std::vector<ring::RingConfig> parse_ring_tables(const std::vector<ConfigTable>& tables,
+                                                std::vector<std::string>& errors);
 
 }  // namespace muster

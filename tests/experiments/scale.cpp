@@ -100,7 +100,7 @@ private:
         sim::Options options = options_of({}, seed);
         options.node.has_seeds = true;
         // Keep the ring empty. It does not affect detection and would use a quarter of the memory.
-        ring::RingSettings nobodys;
+        ring::RingConfig nobodys;
         nobodys.filter = {{"ring", "nobody's"}};
         options.node.rings = {nobodys};
         options.disks = disks;

@@ -221,10 +221,10 @@ TEST_CASE("Instances: one that returns in a deploy gets its tag back") {
 
 TEST_CASE("Instances: rings and picks by key agree with and without the document") {
     Options options = InstanceCluster::options();
-    ring::RawRingSettings raw;
+    ring::RawRingConfig raw;
     raw.name = "web";
     raw.service = "web";
-    options.node.rings = {*ring::settings_of(raw)};
+    options.node.rings = {*ring::parse_config(raw)};
     InstanceCluster c{GENERATE(from_range(seeds(2))), 0, options};
     c.block_fetches();
     for (std::size_t port = 100; port < 140; ++port)

@@ -81,9 +81,9 @@ struct OwnerChecker {
 
 Options small_rings() {
     Options options = lan();
-    ring::RingSettings settings;
-    settings.placement.vnodes = 16;
-    options.node.rings = {settings};
+    ring::RingConfig ring_config;
+    ring_config.placement.vnodes = 16;
+    options.node.rings = {ring_config};
     return options;
 }
 

@@ -1,5 +1,6 @@
 # Consistent hashing (docs/ring.md). Pure.
 add_library(muster_ring STATIC
+    config.cpp
     diff.cpp
     hash.cpp
     member_set.cpp
@@ -8,7 +9,6 @@ add_library(muster_ring STATIC
     rendezvous.cpp
     ring.cpp
     rings.cpp
-    settings.cpp
     status.cpp
     tracker.cpp)
 target_link_libraries(muster_ring PUBLIC muster_cluster muster_swim)

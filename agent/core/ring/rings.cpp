@@ -7,23 +7,23 @@ namespace muster::ring {
 
 namespace {
 
-std::vector<RingSettings> with_default_ring(std::vector<RingSettings> settings) {
-    if (!std::ranges::contains(settings, default_ring, &RingSettings::name))
-        settings.emplace_back();
-    return settings;
+std::vector<RingConfig> with_default_ring(std::vector<RingConfig> configs) {
+    if (!std::ranges::contains(configs, default_ring, &RingConfig::name))
+        configs.emplace_back();
+    return configs;
 }
 
 }  // namespace
 
-Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) {
-    for (RingSettings& each : with_default_ring(std::move(settings)))
+Rings::Rings(std::vector<RingConfig> configs, TimePoint start_time) {
+    for (RingConfig& each : with_default_ring(std::move(configs)))
         trackers_.emplace_back(std::move(each), start_time);
 }
 
-void Rings::configure(const std::vector<RingSettings>& settings, TimePoint now) {
+void Rings::configure(const std::vector<RingConfig>& configs, TimePoint now) {
     std::vector<Tracker> next;
-    for (const RingSettings& each : with_default_ring(settings))
-        if (const Tracker* known = find(each.name); known != nullptr && known->settings() == each)
+    for (const RingConfig& each : with_default_ring(configs))
+        if (const Tracker* known = find(each.name); known != nullptr && known->config() == each)
             next.push_back(*known);
         else
             next.emplace_back(each, now).on_join_finished();
@@ -69,7 +69,7 @@ TimePoint Rings::next_deadline() const {
 const Tracker* Rings::find(BytesView name) const {
     const auto found =
         std::find_if(trackers_.begin(), trackers_.end(),
-                     [name](const Tracker& tracker) { return tracker.settings().name == name; });
+                     [name](const Tracker& tracker) { return tracker.config().name == name; });
     return found == trackers_.end() ? nullptr : &*found;
 }
 

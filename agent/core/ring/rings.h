@@ -10,14 +10,14 @@ namespace muster::ring {
 
 class Rings {
 public:
-    // Adds the built-in default_ring, unless `settings` has a ring of that name.
-    // REQUIRES: the settings are valid, have distinct names and number at most max_rings.
-    Rings(std::vector<RingSettings> settings, TimePoint start_time);
+    // Adds the built-in default_ring, unless `configs` has a ring of that name.
+    // REQUIRES: the rings are valid, have distinct names and number at most max_rings.
+    Rings(std::vector<RingConfig> configs, TimePoint start_time);
 
-    // Replaces the list of rings, and adds default_ring like the constructor. A ring whose settings
+    // Replaces the list of rings, and adds default_ring like the constructor. A ring whose options
     // are the same keeps its state. Report all members again before the next tick(), which fills
     // the new rings at once.
-    void configure(const std::vector<RingSettings>& settings, TimePoint now);
+    void configure(const std::vector<RingConfig>& configs, TimePoint now);
 
     // Reports a member's current state to every ring. `tags` is read only for Eligible and
     // HeldOut.

@@ -57,7 +57,7 @@ StatusResponse make_status_response(TimePoint now, const Rings& rings, BytesView
                                     std::vector<Bytes> held) {
     StatusResponse response;
     for (const Tracker& tracker : rings.all()) {
-        if (!payload.empty() && payload != tracker.settings().name)
+        if (!payload.empty() && payload != tracker.config().name)
             continue;
         RingState state;
         state.in_use = tracker.in_use()->fingerprint();
@@ -65,7 +65,7 @@ StatusResponse make_status_response(TimePoint now, const Rings& rings, BytesView
             state.pending = pending->fingerprint();
             state.pending_in = std::max(tracker.next_deadline() - now, Duration::zero());
         }
-        response.rings.emplace(tracker.settings().name, state);
+        response.rings.emplace(tracker.config().name, state);
     }
     response.held = std::move(held);
     return response;

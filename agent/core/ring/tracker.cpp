@@ -15,10 +15,10 @@ bool is_owner(const std::optional<Member>& member) {
 
 }  // namespace
 
-Tracker::Tracker(RingSettings settings, TimePoint start_time)
-    : settings_(std::move(settings)),
+Tracker::Tracker(RingConfig config, TimePoint start_time)
+    : config_(std::move(config)),
       startup_end_(start_time + startup_period),
-      in_use_(std::make_shared<const MemberSet>(settings_.placement, std::vector<Member>())),
+      in_use_(std::make_shared<const MemberSet>(config_.placement, std::vector<Member>())),
       since_(start_time) {}
 
 // ---- Inputs ----
@@ -26,15 +26,15 @@ Tracker::Tracker(RingSettings settings, TimePoint start_time)
 void Tracker::update_member(TimePoint now, BytesView name, Eligibility eligibility,
                             const cluster::Tags& tags, bool drained) {
     has_updates_ = true;
-    if (eligibility == Eligibility::HeldOut && settings_.matches_filter(tags)) {
-        const Member member = member_of(name, tags, settings_.tags, drained);
+    if (eligibility == Eligibility::HeldOut && config_.matches_filter(tags)) {
+        const Member member = member_of(name, tags, config_.tags, drained);
         held_.insert_or_assign(Bytes(name), member);
         return set_eligible(now, name, uses_held_ ? std::optional(member) : std::nullopt);
     }
     if (const auto held = held_.find(name); held != held_.end())
         held_.erase(held);
-    if (eligibility == Eligibility::Eligible && settings_.matches_filter(tags))
-        return set_eligible(now, name, member_of(name, tags, settings_.tags, drained));
+    if (eligibility == Eligibility::Eligible && config_.matches_filter(tags))
+        return set_eligible(now, name, member_of(name, tags, config_.tags, drained));
     set_eligible(now, name, std::nullopt);
     // This also covers a member that failed earlier and is still in use.
     if (eligibility == Eligibility::Left && in_use_->find(name) != no_rank) {
@@ -57,10 +57,10 @@ void Tracker::set_eligible(TimePoint now, BytesView name, std::optional<Member> 
 }
 
 void Tracker::note_instance(BytesView name, const Endpoint& member, const cluster::Tags& tags) {
-    if (settings_.service.empty())
+    if (config_.service.empty())
         return;
     for (const cluster::ServiceTag& instance : cluster::service_tags(tags)) {
-        if (instance.up && instance.name.service == settings_.service) {
+        if (instance.up && instance.name.service == config_.service) {
             instances_[Bytes(name)] = instance.endpoint(member);
             return;
         }
@@ -117,8 +117,8 @@ TimePoint Tracker::settled_at() const {
         return last_change_;
     if (last_change_ < startup_end_ || lacks_owner_)
         return std::max(last_change_, since_ + min_change_interval);
-    return std::min(last_change_ + settings_.settle,
-                    first_change_ + max_settle_factor * settings_.settle);
+    return std::min(last_change_ + config_.settle,
+                    first_change_ + max_settle_factor * config_.settle);
 }
 
 TimePoint Tracker::next_deadline() const {
@@ -170,7 +170,7 @@ void Tracker::drop_left(TimePoint now, std::vector<Change>& ring_changes) {
 void Tracker::apply(TimePoint now, SharedMembers after, std::vector<Change>& ring_changes) {
     if (*after == *in_use_)
         return;
-    ring_changes.push_back({settings_.name, in_use_, after});
+    ring_changes.push_back({config_.name, in_use_, after});
     in_use_ = std::move(after);
     since_ = now;
     ++changes_;
@@ -215,7 +215,7 @@ SharedMembers Tracker::eligible_now() const {
             members.push_back(*member);
     }
     members.insert(members.end(), used, end);
-    return std::make_shared<const MemberSet>(settings_.placement, std::move(members));
+    return std::make_shared<const MemberSet>(config_.placement, std::move(members));
 }
 
 SharedMembers Tracker::pending() const {
@@ -231,7 +231,7 @@ void Tracker::check(TimePoint now) const {
     } else {
         MUSTER_ASSERT(next_deadline() > now);
         MUSTER_ASSERT(next_deadline() <=
-                      std::max(first_change_ + max_settle_factor * settings_.settle,
+                      std::max(first_change_ + max_settle_factor * config_.settle,
                                since_ + min_change_interval));
     }
 }

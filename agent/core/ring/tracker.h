@@ -24,8 +24,8 @@
 #include <vector>
 
 #include "agent/core/ring/change.h"
+#include "agent/core/ring/config.h"
 #include "agent/core/ring/member_set.h"
-#include "agent/core/ring/settings.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/startup.h"
 #include "swim/base/time.h"
@@ -53,7 +53,7 @@ class Tracker {
 public:
     // Starts with an empty set. Members reported before the first tick() are applied by that tick.
     // `start_time` is when this agent started.
-    Tracker(RingSettings settings, TimePoint start_time);
+    Tracker(RingConfig config, TimePoint start_time);
 
     // ---- Inputs: each may cause a Change at the next tick() ----
 
@@ -77,7 +77,7 @@ public:
 
     // ---- Accessors ----
 
-    const RingSettings& settings() const { return settings_; }
+    const RingConfig& config() const { return config_; }
     const SharedMembers& in_use() const { return in_use_; }
     // Returns the eligible set, which is applied at next_deadline() unless it changes again.
     // Returns null if it equals the set in use. Takes time linear in the number of members.
@@ -109,7 +109,7 @@ private:
     // Adds a member to the eligible set, replaces it, or removes it if `member` is nullopt.
     void set_eligible(TimePoint now, BytesView name, std::optional<Member> member);
 
-    RingSettings settings_;
+    RingConfig config_;
     TimePoint startup_end_;  // changes before this time are applied immediately
     // The eligible set is stored as its differences from the set in use, so that a quiet ring holds
     // each member once. nullopt stands for a member that is in use but not eligible.

@@ -47,7 +47,7 @@ Result<void> HttpFrontend::start(api::Server& api_server) {
         add(*std::move(site));
     }
     const bool has_reads = config_.http || !config_.http_socket.empty();
-    http::Config http_config = settings();
+    http::Config http_config = server_config();
     if (config_.http)
         http_config.max_connections = reserve_clients(http_config.max_connections);
     if (auto result = add_consul(api_server); !result)
@@ -104,7 +104,7 @@ Result<void> HttpFrontend::open_inlet(api::Server& api_server) {
     site.options.inlet = inlet;
     site.options.max_connections = inlet_capacity();
     inlet_server_.add(std::move(site));
-    http::Config http_config = settings();
+    http::Config http_config = server_config();
     http_config.listen = {};
     Result<void> result = inlet_server_.start(http_config, *descriptors);
     if (result)
@@ -173,7 +173,7 @@ Result<void> HttpFrontend::add_consul(api::Server& api_server) {
     return {};
 }
 
-http::Config HttpFrontend::settings() {
+http::Config HttpFrontend::server_config() {
     http::Config result = config_.http.value_or(http::Config{});
     result.post = loop_.poster();
     result.routing_table = [this] { return routes_.table(); };

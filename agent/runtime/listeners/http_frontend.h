@@ -45,7 +45,7 @@ private:
     // Returns how many HTTP clients fit on the API's socket. The first call reserves them.
     std::size_t inlet_capacity();
     Result<void> open_inlet(api::Server& api_server);
-    http::Config settings();
+    http::Config server_config();
     void log_addresses();
 
     const AgentConfig& config_;

@@ -15,8 +15,8 @@ namespace {
 
 // A backend whose rings have the members n1, n2 and n3.
 struct World {
-    explicit World(std::vector<ring::RingSettings> settings = {}) {
-        backend.ring_views = ring::Rings(std::move(settings), TimePoint{});
+    explicit World(std::vector<ring::RingConfig> config = {}) {
+        backend.ring_views = ring::Rings(std::move(config), TimePoint{});
         put("n1", {{"zone", "a"}});
         put("n2", {{"zone", "b"}});
         put("n3", {{"zone", "a"}, {"weight", "-1"}});
@@ -192,10 +192,10 @@ TEST_CASE("ring-diff: returns the shares that would move between members") {
 }
 
 TEST_CASE("ring-diff: compares with a past ring built from the member history") {
-    ring::RingSettings web;
+    ring::RingConfig web;
     web.name = "web";
     web.filter = {{"role", "web"}};
-    World world({ring::RingSettings{}, web});
+    World world({ring::RingConfig{}, web});
     world.put("w1", {{"role", "web"}});
     world.put("w2", {{"role", "web"}});
     std::vector<ring::Change> ring_changes;
@@ -368,9 +368,9 @@ TEST_CASE("drain: calls the backend and returns the new state") {
 }
 
 TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
-    ring::RingSettings first;
+    ring::RingConfig first;
     first.name = "a";
-    ring::RingSettings second;
+    ring::RingConfig second;
     second.name = "b";
     World world({first, second});
     TestSession conn(world.backend);
@@ -401,9 +401,9 @@ TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
 }
 
 TEST_CASE("ring: a ring with too many points is an error") {
-    ring::RingSettings settings;
-    settings.placement.vnodes = ring::max_vnodes;
-    World world({settings});
+    ring::RingConfig config;
+    config.placement.vnodes = ring::max_vnodes;
+    World world({config});
     for (int i = 0; i < 600; ++i)
         world.put("m" + std::to_string(i), {});
     std::vector<ring::Change> ring_changes;

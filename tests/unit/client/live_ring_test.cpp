@@ -59,7 +59,7 @@ TEST_CASE("client::LiveRing: drops this host without its agent, but not in a qui
 
 TEST_CASE("client::LiveRing: an empty name selects the default ring") {
     Agent agent;
-    ring::RingSettings jobs;
+    ring::RingConfig jobs;
     jobs.name = "jobs";
     jobs.filter = {{"role", "nobody"}};
     agent.backend.ring_views = ring::Rings({jobs}, TimePoint{});

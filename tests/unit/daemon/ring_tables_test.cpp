@@ -33,7 +33,7 @@ TEST_CASE("Ring tables: all keys are read, and rings keep their order") {
         UNSCOPED_INFO(error);
     REQUIRE(ok.errors.empty());
     REQUIRE(ok.settings.agent.node.rings.size() == 2);
-    const ring::RingSettings& cache = ok.settings.agent.node.rings[0];
+    const ring::RingConfig& cache = ok.settings.agent.node.rings[0];
     CHECK(cache.name == "cache");
     CHECK(cache.filter == cluster::Tags{{"a", "b=c"}, {"role", "cache"}});
     CHECK(cache.placement == ring::Placement{ring::Algorithm::Vnodes, 100});
@@ -41,7 +41,7 @@ TEST_CASE("Ring tables: all keys are read, and rings keep their order") {
     CHECK(cache.tags.zone == "rack");
     CHECK(cache.tags.weight == "size");
     CHECK(cache.settle == 1500ms);
-    const ring::RingSettings& all = ok.settings.agent.node.rings[1];
+    const ring::RingConfig& all = ok.settings.agent.node.rings[1];
     CHECK(all.placement == ring::Placement{ring::Algorithm::Rendezvous, 0});
     CHECK(all.filter.empty());
     CHECK(all.settle == 3s);

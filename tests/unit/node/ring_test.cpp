@@ -58,10 +58,10 @@ struct NodeFixture {
 
 TEST_CASE("Node: starts as a member of each ring whose filter it matches") {
     NodeConfig given = config();
-    ring::RingSettings web;
+    ring::RingConfig web;
     web.name = "web";
     web.filter = {{"role", "web"}};
-    ring::RingSettings db;
+    ring::RingConfig db;
     db.name = "db";
     db.filter = {{"role", "db"}};
     given.rings = {web, db};

@@ -1,12 +1,12 @@
 muster_test(ring_tests
+    config_test.cpp
     diff_test.cpp
     member_set_test.cpp
     movement_test.cpp
     ring_test.cpp
-    settings_test.cpp
     status_test.cpp
-    vectors_test.cpp
     tracker_test.cpp
+    vectors_test.cpp
     LIBS muster_ring muster_json)
 
 # Checks that the vectors match the current output of the Python implementation. The interpreter comes

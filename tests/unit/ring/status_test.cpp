@@ -12,15 +12,15 @@ TimePoint at(Duration since_born) {
     return TimePoint{} + since_born;
 }
 
-RingSettings named(const char* name) {
-    RingSettings settings;
-    settings.name = name;
-    return settings;
+RingConfig named(const char* name) {
+    RingConfig config;
+    config.name = name;
+    return config;
 }
 
 // Returns the rings "default" and "other", both settled with the single member `a`.
 Rings two_rings() {
-    Rings rings({RingSettings{}, named("other")}, TimePoint{});
+    Rings rings({RingConfig{}, named("other")}, TimePoint{});
     std::vector<Change> ignored;
     rings.update_member(at(0s), "a", Eligibility::Eligible, {}, false);
     rings.tick(at(0s), ignored);

@@ -18,12 +18,11 @@ TimePoint at(Duration since_born) {
 
 // Wraps a Tracker and records the ring changes that it emits.
 struct TrackerFixture {
-    explicit TrackerFixture(RingSettings settings = {})
-        : tracker(std::move(settings), TimePoint{}) {}
+    explicit TrackerFixture(RingConfig config = {}) : tracker(std::move(config), TimePoint{}) {}
 
     // Returns a tracker that has run for an hour with these members.
-    static TrackerFixture settled(const std::vector<Bytes>& names, RingSettings settings = {}) {
-        TrackerFixture fixture(std::move(settings));
+    static TrackerFixture settled(const std::vector<Bytes>& names, RingConfig config = {}) {
+        TrackerFixture fixture(std::move(config));
         for (const Bytes& name : names)
             fixture.put(0s, name, Eligibility::Eligible);
         fixture.pass(1h);
@@ -217,12 +216,12 @@ TEST_CASE("Tracker: applies pending members when the first join finishes") {
 }
 
 TEST_CASE("Tracker: includes only members that match the filter") {
-    RingSettings settings;
-    settings.name = "cache";
-    settings.filter = {{"role", "cache"}, {"canary", ""}};
-    settings.tags = {.weight = "w", .zone = "rack"};
-    settings.settle = 0s;
-    TrackerFixture ring(settings);
+    RingConfig config;
+    config.name = "cache";
+    config.filter = {{"role", "cache"}, {"canary", ""}};
+    config.tags = {.weight = "w", .zone = "rack"};
+    config.settle = 0s;
+    TrackerFixture ring(config);
     ring.put(0s, "yes", Eligibility::Eligible, {{"role", "cache"}, {"w", "9"}, {"rack", "r1"}});
     ring.put(0s, "other", Eligibility::Eligible, {{"role", "web"}});
     ring.put(0s, "none", Eligibility::Eligible, {});
@@ -252,7 +251,7 @@ TEST_CASE("Tracker: agents with different histories converge within five settle 
     }
     // A second agent starts. Both now see the same updates at slightly different times.
     const TimePoint born = at(now);
-    Tracker new_one(RingSettings{}, born);
+    Tracker new_one(RingConfig{}, born);
     std::vector<Change> ignored;
     for (int i = 0; i < 6; ++i) {
         const Bytes each = "n" + std::to_string(i);
@@ -306,11 +305,11 @@ TEST_CASE("Tracker: a hold on the only member changes nothing") {
 }
 
 TEST_CASE("Tracker: a held-out member must still match the filter") {
-    RingSettings settings;
-    settings.filter = {{"role", "cache"}};
-    TrackerFixture ring = TrackerFixture::settled({}, settings);
+    RingConfig config;
+    config.filter = {{"role", "cache"}};
+    TrackerFixture ring = TrackerFixture::settled({}, config);
     ring.put(2h, "a", Eligibility::HeldOut);
-    ring.put(2h, "b", Eligibility::HeldOut, settings.filter);
+    ring.put(2h, "b", Eligibility::HeldOut, config.filter);
     CHECK(ring.used() == Names{"b"});
 }
 

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/core/ring/settings.h"
+#include "agent/core/ring/config.h"
 
 using namespace muster;
 using namespace muster::services;
@@ -77,17 +77,17 @@ TEST_CASE("Catalog: instances are sorted, and carry the member's other tags") {
     CHECK(*catalog.all().front().tags == cluster::Tags{{"svc.x", "text"}});
 }
 
-TEST_CASE("RingSettings: `service` admits only members with an instance that is up") {
-    ring::RawRingSettings raw;
+TEST_CASE("RingConfig: `service` admits only members with an instance that is up") {
+    ring::RawRingConfig raw;
     raw.name = "cache";
     raw.service = "cache";
-    const Result<ring::RingSettings> settings = ring::settings_of(raw);
-    REQUIRE(settings);
-    CHECK(settings->matches_filter({{"svc.cache", "1/down"}, {"svc.cache.b", "2/up"}}));
-    CHECK_FALSE(settings->matches_filter({{"svc.cache", "1/down"}, {"svc.cache-2", "2/up"}}));
-    CHECK_FALSE(settings->matches_filter({}));
+    const Result<ring::RingConfig> ring_config = ring::parse_config(raw);
+    REQUIRE(ring_config);
+    CHECK(ring_config->matches_filter({{"svc.cache", "1/down"}, {"svc.cache.b", "2/up"}}));
+    CHECK_FALSE(ring_config->matches_filter({{"svc.cache", "1/down"}, {"svc.cache-2", "2/up"}}));
+    CHECK_FALSE(ring_config->matches_filter({}));
     raw.service = "Cache";
-    CHECK_FALSE(ring::settings_of(raw));
+    CHECK_FALSE(ring::parse_config(raw));
 }
 
 TEST_CASE("Catalog: held-out instances are healthy only if their service has no other") {

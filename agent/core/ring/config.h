@@ -1,4 +1,4 @@
-// The settings of a named ring, and their validation (docs/ring.md, "Named rings").
+// The configuration of a named ring, and its validation (docs/ring.md, "Named rings").
 #pragma once
 
 #include <chrono>
@@ -23,7 +23,7 @@ inline constexpr std::size_t max_ring_name_size = 64;
 inline constexpr std::uint32_t max_replicas = 64;
 inline constexpr Duration max_settle = std::chrono::minutes(1);
 
-struct RingSettings {
+struct RingConfig {
     Bytes name = default_ring;
     cluster::Tags filter;  // required tag values; a missing tag counts as empty
     Placement placement;
@@ -33,11 +33,11 @@ struct RingSettings {
     Bytes service = {};  // if set, a member needs an instance of this service that is up
 
     bool matches_filter(const cluster::Tags& member) const;
-    bool operator==(const RingSettings&) const = default;
+    bool operator==(const RingConfig&) const = default;
 };
 
 // A [[ring]] table from the configuration file, before validation.
-struct RawRingSettings {
+struct RawRingConfig {
     std::optional<std::string> name;
     std::optional<std::vector<std::pair<std::string, std::string>>> filter;  // tags and values
     std::optional<std::string> algorithm, vnodes, replicas, zone_tag, weight_tag;
@@ -47,7 +47,6 @@ struct RawRingSettings {
 
 // Validates one ring. An error names the ring, the key and the allowed values. If a value is
 // invalid and `invalid_key` is not null, the value's key is stored there.
-Result<RingSettings> settings_of(const RawRingSettings& text,
-                                 std::string_view* invalid_key = nullptr);
+Result<RingConfig> parse_config(const RawRingConfig& text, std::string_view* invalid_key = nullptr);
 
 }  // namespace muster::ring

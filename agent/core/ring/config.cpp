@@ -1,4 +1,4 @@
-#include "agent/core/ring/settings.h"
+#include "agent/core/ring/config.h"
 
 #include <algorithm>
 
@@ -98,7 +98,7 @@ public:
 
 }  // namespace
 
-bool RingSettings::matches_filter(const cluster::Tags& member) const {
+bool RingConfig::matches_filter(const cluster::Tags& member) const {
     if (!service.empty() && !cluster::offers_service(member, service))
         return false;
     return std::all_of(filter.begin(), filter.end(), [&member](const auto& required) {
@@ -106,31 +106,30 @@ bool RingSettings::matches_filter(const cluster::Tags& member) const {
     });
 }
 
-Result<RingSettings> settings_of(const RawRingSettings& text, std::string_view* invalid_key) {
+Result<RingConfig> parse_config(const RawRingConfig& text, std::string_view* invalid_key) {
     if (!text.name)
         return Error{"a [[ring]] needs a name"};
-    RingSettings settings;
+    RingConfig config;
     FieldParser parse;
-    parse("name", text.name, [&](const auto& value) { return parse_name(value, settings.name); });
+    parse("name", text.name, [&](const auto& value) { return parse_name(value, config.name); });
     parse("filter", text.filter,
-          [&](const auto& value) { return parse_filter(value, settings.filter); });
+          [&](const auto& value) { return parse_filter(value, config.filter); });
     parse("service", text.service,
-          [&](const auto& value) { return parse_service(value, settings.service); });
+          [&](const auto& value) { return parse_service(value, config.service); });
     parse("algorithm", text.algorithm,
-          [&](const auto& value) { return parse_algorithm(value, settings.placement); });
+          [&](const auto& value) { return parse_algorithm(value, config.placement); });
     parse("vnodes", text.vnodes,
-          [&](const auto& value) { return parse_vnodes(value, settings.placement); });
+          [&](const auto& value) { return parse_vnodes(value, config.placement); });
     parse("replicas", text.replicas,
-          [&](const auto& value) { return parse_number(value, max_replicas, settings.replicas); });
+          [&](const auto& value) { return parse_number(value, max_replicas, config.replicas); });
     parse("zone_tag", text.zone_tag,
-          [&](const auto& value) { return parse_tag(value, settings.tags.zone); });
+          [&](const auto& value) { return parse_tag(value, config.tags.zone); });
     parse("weight_tag", text.weight_tag,
-          [&](const auto& value) { return parse_tag(value, settings.tags.weight); });
+          [&](const auto& value) { return parse_tag(value, config.tags.weight); });
     parse("settle", text.settle,
-          [&](Duration value) { return parse_settle(value, settings.settle); });
-    if (parse.result && settings.tags.weight == settings.tags.zone) {
-        parse.result =
-            Error{"weight_tag: '" + settings.tags.weight + "' must differ from zone_tag"};
+          [&](Duration value) { return parse_settle(value, config.settle); });
+    if (parse.result && config.tags.weight == config.tags.zone) {
+        parse.result = Error{"weight_tag: '" + config.tags.weight + "' must differ from zone_tag"};
         parse.failed_key = "weight_tag";
     }
     if (!parse.result) {
@@ -138,9 +137,9 @@ Result<RingSettings> settings_of(const RawRingSettings& text, std::string_view* 
             *invalid_key = parse.failed_key;
         return Error{"ring '" + *text.name + "': " + parse.result.error().text};
     }
-    if (settings.placement.algorithm == Algorithm::Rendezvous)
-        settings.placement.vnodes = 0;
-    return settings;
+    if (config.placement.algorithm == Algorithm::Rendezvous)
+        config.placement.vnodes = 0;
+    return config;
 }
 
 }  // namespace muster::ring
