@@ -41,8 +41,8 @@ struct Level {
 };
 
 bool has_member_option(const Level& level) {
-    return std::any_of(level.flags.all().begin(), level.flags.all().end(),
-                       [](const Flag& flag) { return flag.name == "--member"; });
+    return std::ranges::any_of(level.flags.all(),
+                               [](const Flag& flag) { return flag.name == "--member"; });
 }
 
 // CLI11 only sorts the arguments. Conversions and checks follow in apply_flags(). CLI11 would run
@@ -105,7 +105,7 @@ Result<void> split_at_separator(const std::deque<Flag>& flags,
         return {};
     std::vector<std::string>& name = values[positions[0]];
     std::vector<std::string>& command = values[positions[1]];
-    const auto separator = std::find(arguments.begin(), arguments.end(), "--");
+    const auto separator = std::ranges::find(arguments, "--");
     const auto words_after = separator == arguments.end()
                                  ? 0
                                  : static_cast<std::size_t>(arguments.end() - separator - 1);
@@ -114,7 +114,7 @@ Result<void> split_at_separator(const std::deque<Flag>& flags,
                      "'; a command must follow --"};
     }
     if (command.size() < words_after) {
-        command.insert(command.begin(), name.begin(), name.end());
+        command.insert_range(command.begin(), name);
         name.clear();
     }
     return {};
@@ -269,9 +269,8 @@ private:
 };
 
 void Parser::declare(const CommandSpec& spec) {
-    const auto parent = std::find_if(levels_.begin(), levels_.end(), [&](const Level& level) {
-        return level.name() == spec.parent();
-    });
+    const auto parent = std::ranges::find_if(
+        levels_, [&](const Level& level) { return level.name() == spec.parent(); });
     if (parent == levels_.end())
         return;
     Level& level = levels_.emplace_back();
@@ -303,7 +302,7 @@ std::string Parser::unexpected(const Level& level, const std::string& argument) 
         return with_suggestion("unknown option '" + name + "'", name, known);
     }
     const auto is_child = [&](const CommandSpec& spec) { return spec.parent() == level.name(); };
-    if (std::any_of(table_.all().begin(), table_.all().end(), is_child))
+    if (std::ranges::any_of(table_.all(), is_child))
         return unknown_command(table_, level.name(), argument);
     const std::string hint = hint_for_guess(level.name(), argument);
     return "unexpected argument '" + argument + "'" +
@@ -326,7 +325,7 @@ Usage Parser::help_command() const {
         const auto is_named = [&](const CommandSpec& spec) {
             return spec.parent() == name && spec.is_called(word);
         };
-        const auto spec = std::find_if(table_.all().begin(), table_.all().end(), is_named);
+        const auto spec = std::ranges::find_if(table_.all(), is_named);
         if (spec == table_.all().end())
             return usage_error(name, unknown_command(table_, name, unmarked(word)));
         name = spec->name;

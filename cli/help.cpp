@@ -145,8 +145,7 @@ std::string help_text(const CommandTable& table, const FlagSet& global_flags,
                       std::string_view command) {
     if (command == "help")
         return help_about_help();
-    const auto spec = std::find_if(table.all().begin(), table.all().end(),
-                                   [&](const CommandSpec& each) { return each.name == command; });
+    const auto spec = std::ranges::find(table.all(), command, &CommandSpec::name);
     if (spec == table.all().end())
         return overview(table, global_flags);
     std::string subcommands;

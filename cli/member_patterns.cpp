@@ -51,9 +51,9 @@ std::string parse_status_filter(const std::string& text, std::string& regex) {
     if (text.empty())
         return {};
     std::string list = format::keyword(text);
-    std::replace(list.begin(), list.end(), '|', ',');
+    std::ranges::replace(list, '|', ',');
     const std::vector<std::string> words = format::split_list(list);
-    if (std::all_of(words.begin(), words.end(), is_plain_word))
+    if (std::ranges::all_of(words, is_plain_word))
         regex = join(words, "|");
     // Inside a group or a class, a word between two separators may be only a part of a status.
     const bool is_flat = text.find_first_of("([") == std::string::npos;
@@ -62,9 +62,9 @@ std::string parse_status_filter(const std::string& text, std::string& regex) {
             return unknown_status_error(word);
     // The agent reports an invalid regex. Serf's anchoring matches whatever musterd's does.
     const auto compiled = format::Regex::compile(regex, format::Regex::Matching::Anchored);
-    if (compiled &&
-        std::none_of(listed_statuses.begin(), listed_statuses.end(),
-                     [&](std::string_view status) { return compiled->matches(status); })) {
+    if (compiled && std::ranges::none_of(listed_statuses, [&](std::string_view status) {
+            return compiled->matches(status);
+        })) {
         return unknown_status_error(text);
     }
     return {};

@@ -70,9 +70,7 @@ void IndirectProbes::start(TimePoint now, Relay relay, BytesView name, const End
 }
 
 bool IndirectProbes::ack(TimePoint now, const Ack& ack, Output& out) {
-    const auto relay = std::find_if(relays_.begin(), relays_.end(), [&](const Relay& candidate) {
-        return candidate.sequence == ack.sequence;
-    });
+    const auto relay = std::ranges::find(relays_, ack.sequence, &Relay::sequence);
     if (relay == relays_.end())
         return false;
     if (relay->requester_sequence && now <= relay->expires) {

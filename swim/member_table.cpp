@@ -1,5 +1,7 @@
 #include "swim/member_table.h"
 
+#include <algorithm>
+
 #include "swim/base/assert.h"
 
 namespace muster::swim {
@@ -125,7 +127,7 @@ MemberTable::Earliest MemberTable::find_earliest() const {
 void MemberTable::update_deadlines(const Member& member) {
     if (!earliest_)
         return;
-    if (std::count(earliest_->owners.begin(), earliest_->owners.end(), &member) > 0)
+    if (std::ranges::count(earliest_->owners, &member) > 0)
         earliest_.reset();
     else if (member.suspicion)
         earliest_->add(member);

@@ -51,8 +51,7 @@ void MtuCheck::send_ping(const Member& peer, const Endpoint& self, bool large, O
     const std::size_t size = large ? config_.packet_budget : small_packet_size;
     // Random bytes keep their size under compression.
     Bytes padding(size - std::min(used, size), '\0');
-    std::generate(padding.begin(), padding.end(),
-                  [this] { return static_cast<char>(random_.next()); });
+    std::ranges::generate(padding, [this] { return static_cast<char>(random_.next()); });
     ping.padding = padding;
     message.clear();
     encode(ping, message);
@@ -66,8 +65,7 @@ void MtuCheck::ack(std::uint32_t sequence) {
 
 std::optional<LargePacketLoss> MtuCheck::result(TimePoint now) const {
     const bool only_large_lost = unanswered_.size() == pings_per_size &&
-                                 std::all_of(unanswered_.begin(), unanswered_.end(),
-                                             [](const PaddedPing& ping) { return ping.large; });
+                                 std::ranges::all_of(unanswered_, &PaddedPing::large);
     if (!checked_ || !only_large_lost || now - *checked_ < config_.interval() ||
         now - *checked_ > check_result_lifetime) {
         return std::nullopt;

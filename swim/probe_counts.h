@@ -34,7 +34,7 @@ struct ProbeCounts {
 
     void note_direct(Duration round_trip) {
         ++direct;
-        const auto bucket = std::lower_bound(bounds.begin(), bounds.end(), round_trip);
+        const auto bucket = std::ranges::lower_bound(bounds, round_trip);
         ++round_trips[static_cast<std::size_t>(bucket - bounds.begin())];
         round_trips_sum += std::max(round_trip, Duration::zero());
     }

@@ -32,7 +32,7 @@ std::size_t slot_distance(std::uint64_t round, std::size_t n) {
 // Returns the position of `name` in ranks_, or where it would be inserted.
 std::vector<ProbeSchedule::Rank>::iterator ProbeSchedule::find_rank(BytesView name) {
     const std::uint64_t hash = xxh3_64(name);
-    return std::partition_point(ranks_.begin(), ranks_.end(), [&](const Rank& rank) {
+    return std::ranges::partition_point(ranks_, [&](const Rank& rank) {
         return rank.hash != hash ? rank.hash < hash : rank.member->name < name;
     });
 }
@@ -52,7 +52,7 @@ bool ProbeSchedule::rank() {
             for (const auto& member : table_.entries())
                 if (member->is_live())
                     ranks_.push_back({xxh3_64(member->name), member.get()});
-            std::sort(ranks_.begin(), ranks_.end(), [](const Rank& a, const Rank& b) {
+            std::ranges::sort(ranks_, [](const Rank& a, const Rank& b) {
                 return std::tie(a.hash, a.member->name) < std::tie(b.hash, b.member->name);
             });
         }

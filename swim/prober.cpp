@@ -143,9 +143,7 @@ BytesView Prober::target_of(std::uint32_t sequence) const {
 }
 
 bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
-    const auto probe = std::find_if(probes_.begin(), probes_.end(), [&](const Probe& candidate) {
-        return candidate.sequence == ack.sequence;
-    });
+    const auto probe = std::ranges::find(probes_, ack.sequence, &Probe::sequence);
     if (probe != probes_.end()) {
         // An ack counts until the probe has failed, even past its deadline, because a stalled agent
         // drains its socket before it runs timers. Relayed acks look like direct ones, so only an
@@ -162,9 +160,7 @@ bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
     }
     std::erase_if(overdue_, [now](const NamedPing& ping) { return now >= ping.expires; });
     for (std::vector<NamedPing>* pings : {&named_, &overdue_}) {
-        const auto named = std::find_if(pings->begin(), pings->end(), [&](const NamedPing& ping) {
-            return ping.sequence == ack.sequence;
-        });
+        const auto named = std::ranges::find(*pings, ack.sequence, &NamedPing::sequence);
         if (named == pings->end())
             continue;
         out.pings.push_back({std::move(named->name), named->endpoint, /*answered=*/true});
@@ -185,8 +181,7 @@ void Prober::nack(const Nack& nack) {
 }
 
 Prober::Probes::iterator Prober::probe_of(StreamId id) {
-    return std::find_if(probes_.begin(), probes_.end(),
-                        [&](const Probe& probe) { return probe.stream == id; });
+    return std::ranges::find(probes_, id, &Probe::stream);
 }
 
 bool Prober::stream_ack(TimePoint now, StreamId id, std::uint32_t sequence, Output& out) {
@@ -369,8 +364,8 @@ void Prober::tick(TimePoint now, Output& out) {
         if (!probe.relayed && now >= probe.relays_at)
             send_indirect_pings(now, probe, out);
     const auto expired = [now](const Probe& probe) { return now >= probe.expires; };
-    for (auto probe = std::find_if(probes_.begin(), probes_.end(), expired); probe != probes_.end();
-         probe = std::find_if(probes_.begin(), probes_.end(), expired)) {
+    for (auto probe = std::ranges::find_if(probes_, expired); probe != probes_.end();
+         probe = std::ranges::find_if(probes_, expired)) {
         fail(now, probe, out);
     }
     if (now >= next_tick_)

@@ -62,7 +62,7 @@ void PushPullScheduler::request_direct(TimePoint now, Task task) {
     const auto is_same = [&](const Task& other) {
         return other.peer == task.peer && other.join == task.join;
     };
-    if (direct_.size() == max_waiting_tasks || std::any_of(direct_.begin(), direct_.end(), is_same))
+    if (direct_.size() == max_waiting_tasks || std::ranges::any_of(direct_, is_same))
         return;
     busy_until_ = std::max(busy_until_, now);
     direct_.insert(task.is_repeat ? direct_.begin() : direct_.end(), std::move(task));

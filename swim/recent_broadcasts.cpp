@@ -109,7 +109,7 @@ BytesView RecentBroadcasts::offer(TimePoint now) {
         return !entry.message.empty() && entry.at <= now - offer_from_ &&
                entry.at > now - offer_until_;
     };
-    auto left = static_cast<std::size_t>(std::count_if(stored_.begin(), stored_.end(), is_offered));
+    auto left = static_cast<std::size_t>(std::ranges::count_if(stored_, is_offered));
     std::size_t places = std::min(left, max_message_ids);
     offer_.clear();
     for (auto entry = stored_.begin(); places > 0; ++entry) {

@@ -169,8 +169,8 @@ void Repair::observe_fallback(TimePoint now, Output& out) {
     for (UserState& state : out.user_states)
         if (state.id == fallback_->stream)
             state.missing = fallback_->missing;
-    const bool succeeded = std::any_of(
-        out.push_pulls.begin(), out.push_pulls.end(), [this](const PushPullResult& result) {
+    const bool succeeded =
+        std::ranges::any_of(out.push_pulls, [this](const PushPullResult& result) {
             return result.id == fallback_->stream && result.error.empty();
         });
     if (!succeeded || fallback_->finished)

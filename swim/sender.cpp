@@ -60,7 +60,7 @@ void Sender::push(BroadcastQueue& queue, BytesView subject, BytesView message, s
 
 void Sender::send(const Endpoint& to, std::span<const BytesView> messages, Fill fill, bool crc,
                   Output& out) {
-    parts_.assign(messages.begin(), messages.end());
+    parts_.assign_range(messages);
     if (fill == Fill::Piggyback) {
         std::size_t size = compound_header_size + config_.packet_overhead;
         for (const BytesView message : messages)

@@ -73,9 +73,9 @@ bool Sweep::is_settled() const {
 
 // Returns true if the members that have answered the polling have missed no ping.
 bool Sweep::are_answers_clean() const {
-    return rounds_ == 0 &&
-           std::none_of(answered_.begin(), answered_.end(),
-                        [this](const Bytes& name) { return missed_.contains(name); });
+    return rounds_ == 0 && std::ranges::none_of(answered_, [this](const Bytes& name) {
+               return missed_.contains(name);
+           });
 }
 
 std::optional<Connectivity> Sweep::finding() const {
@@ -150,9 +150,9 @@ void Sweep::end_round(TimePoint now, Output& out) {
         return;
     }
     pings_.clear();
-    waiting_.assign(silent_.begin(), silent_.end());
+    waiting_.assign_range(silent_);
     if (phase_ == Phase::Polling)
-        waiting_.insert(waiting_.end(), answered_.begin(), answered_.end());
+        waiting_.append_range(answered_);
     random_.shuffle(waiting_);
 }
 
@@ -183,7 +183,7 @@ void Sweep::start_suspecting(TimePoint now, Output& out) {
     const auto has_acked = [this](const Bytes& name) {
         return acked_.contains(name) || table_.find(name)->last_heard.direct() > verdict_at_;
     };
-    if (std::any_of(silent_.begin(), silent_.end(), has_acked))
+    if (std::ranges::any_of(silent_, has_acked))
         verdict_at_ = now - rounds_per_phase * config_.probe_timeout;
     // The members that answer count as confirmations. If none does, the fault is most likely local,
     // so the node waits as long as for any unconfirmed suspicion. A node that was healthy until now

@@ -18,7 +18,7 @@ Change change_of(const history::ChangeRecord& read) {
     change.subject = read.subject;
     change.from = read.from;
     change.to = read.to;
-    change.tags.insert(read.tags.begin(), read.tags.end());
+    change.tags.insert_range(read.tags);
     change.cause = read.cause;
     change.by = read.by;
     change.number = read.number;

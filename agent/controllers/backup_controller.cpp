@@ -35,8 +35,7 @@ struct BackupController::Job {
                 !checked) {
                 if (identity)
                     return Error{checked.error().text + ": keep the previous backup"};
-                unknown->insert(std::lower_bound(unknown->begin(), unknown->end(), list->first),
-                                list->first);
+                unknown->insert(std::ranges::lower_bound(*unknown, list->first), list->first);
                 files.files.erase(list);
             }
         }

@@ -35,7 +35,7 @@ std::map<Bytes, std::vector<Bytes>> extras_ignored_by_rings(const NodeDriver& dr
         }
         const std::vector<services::Instance> instances = services::instances_of(host_of(member));
         for (const ring::RingConfig* ring_config : rings) {
-            if (std::any_of(instances.begin(), instances.end(), [&](const auto& each) {
+            if (std::ranges::any_of(instances, [&](const auto& each) {
                     return each.extra && each.name.service == ring_config->service &&
                            each.has_tags(ring_config->filter);
                 })) {
@@ -99,7 +99,7 @@ std::vector<MemberView> DataController::selected_members(const api::DataRequest&
 
 bool DataController::awaits_data(const api::DataRequest& request) const {
     const std::vector<MemberView> members = selected_members(request);
-    return std::any_of(members.begin(), members.end(), [](const MemberView& each) {
+    return std::ranges::any_of(members, [](const MemberView& each) {
         return each.status == cluster::Status::Alive && each.data != nullptr &&
                each.data->values.is_awaited();
     });
@@ -111,8 +111,7 @@ Result<api::DataReply> DataController::page(const api::DataRequest& request) con
         return Error{"there is no member '" + format::printable(request.member) +
                      "' (see `muster members`)"};
     }
-    std::sort(members.begin(), members.end(),
-              [](const MemberView& a, const MemberView& b) { return a.name < b.name; });
+    std::ranges::sort(members, {}, &MemberView::name);
     api::DataReply reply{.index = driver_.node().index()};
     std::size_t size = 0;
     for (const MemberView& member : members) {
@@ -146,7 +145,7 @@ void DataController::tick(TimePoint now) {
         checked_index_ == driver_.node().index()) {
         return;
     }
-    const auto due = std::find_if(waits_.begin(), waits_.end(), [&](const Wait& wait) {
+    const auto due = std::ranges::find_if(waits_, [&](const Wait& wait) {
         return now >= wait.deadline || !awaits_data(wait.request);
     });
     if (due == waits_.end()) {

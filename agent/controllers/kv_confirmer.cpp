@@ -46,7 +46,7 @@ struct KvConfirmer::Wait {
     }
     void finish() {
         has_ended = true;
-        write.reply.confirmed.assign(confirmed.begin(), confirmed.end());
+        write.reply.confirmed.assign_range(confirmed);
         write.done(write.reply, error());
     }
 };

@@ -43,8 +43,8 @@ std::vector<const kv::Record*> entries_with_prefix(const kv::Map& map, BytesView
     for (const auto& [hash, record] : map.records())
         if (record.entry && record.entry->key.starts_with(prefix))
             found.push_back(&record);
-    std::sort(found.begin(), found.end(),
-              [](const auto* a, const auto* b) { return a->entry->key < b->entry->key; });
+    std::ranges::sort(found,
+                      [](const auto* a, const auto* b) { return a->entry->key < b->entry->key; });
     return found;
 }
 

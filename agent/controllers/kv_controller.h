@@ -20,7 +20,7 @@ public:
 
     // Records a change if the previous run stored settings that the history lacks.
     void start();
-    void on_changed(const std::vector<Bytes>& keys) { changed_.insert(keys.begin(), keys.end()); }
+    void on_changed(const std::vector<Bytes>& keys) { changed_.insert_range(keys); }
     void tick(TimePoint now);
     TimePoint next_deadline() const { return changed_.empty() ? never : events_.next_token(); }
 

@@ -23,8 +23,7 @@ void LeaderHooks::note_hooks() {
     const auto is_asking = [](const hooks::Spec& spec) {
         return spec.on.contains(history::Kind::UnfencedLeader, {});
     };
-    const auto asking =
-        static_cast<std::size_t>(std::count_if(specs.begin(), specs.end(), is_asking));
+    const auto asking = static_cast<std::size_t>(std::ranges::count_if(specs, is_asking));
     if (std::exchange(asking_, asking) < asking)  // a new hook needs the current leader
         recorder_.leader_tracker().request_again();
 }

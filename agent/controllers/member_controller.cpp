@@ -55,7 +55,7 @@ std::string MemberController::former_address_warning(const std::vector<Endpoint>
     const auto is_joined = [&](const MemberView& member) {
         return member.status == cluster::Status::Alive && is_in(member.endpoint.plain(), peers);
     };
-    if (discovery_.has_just_moved() && std::none_of(members.begin(), members.end(), is_joined)) {
+    if (discovery_.has_just_moved() && std::ranges::none_of(members, is_joined)) {
         return "this host's address has just changed, and the peer may still have this agent's "
                "name at the former one: check `muster members` in a minute, and repeat the join if "
                "a host is missing";

@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t max_keys_with_serf = 15;
 
 bool has_serf_agent(const std::vector<MemberView>& members) {
-    return std::any_of(members.begin(), members.end(), [](const MemberView& member) {
+    return std::ranges::any_of(members, [](const MemberView& member) {
         return member.status == cluster::Status::Alive &&
                !cluster::decode_tags(member.tags).contains(cluster::muster_tag_name);
     });
@@ -74,8 +74,9 @@ void MessagingController::keys(cluster::KeyAction action, const Bytes& key,
 Result<void> MessagingController::check_key_count(cluster::KeyAction action, BytesView key) const {
     const auto installed = keyring_.ring().keys();
     const bool adds = action == cluster::KeyAction::Install &&
-                      std::none_of(installed.begin(), installed.end(),
-                                   [key](const swim::Key& known) { return known.bytes() == key; });
+                      std::ranges::none_of(installed, [key](const swim::Key& known) {
+                          return known.bytes() == key;
+                      });
     const bool too_many = (adds || action == cluster::KeyAction::List) &&
                           installed.size() + (adds ? 1 : 0) > max_keys_with_serf;
     if (!too_many || !has_serf_agent(driver_.members()))

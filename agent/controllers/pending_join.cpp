@@ -10,9 +10,8 @@ namespace {
 
 // Returns the first failure for `endpoint`, or null.
 const RequestDone::Failure* find_failure(const RequestDone& done, const Endpoint& endpoint) {
-    const auto found =
-        std::find_if(done.failures.begin(), done.failures.end(),
-                     [&](const auto& failure) { return failure.peer.plain() == endpoint; });
+    const auto found = std::ranges::find_if(
+        done.failures, [&](const auto& failure) { return failure.peer.plain() == endpoint; });
     return found == done.failures.end() ? nullptr : &*found;
 }
 

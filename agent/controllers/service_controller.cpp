@@ -147,8 +147,8 @@ void ServiceController::add_stats(api::Stats& stats) const {
     const services::Announcer& announcer = driver_.node().feature<Publication>().announcer();
     if (all.empty() && announcer.announcements() == 0)
         return;
-    const auto up = std::count_if(all.begin(), all.end(),
-                                  [&](const auto& each) { return announcer.is_up(each.first); });
+    const auto up =
+        std::ranges::count_if(all, [&](const auto& each) { return announcer.is_up(each.first); });
     stats["services"] = {{"instances", std::to_string(all.size())},
                          {"up", std::to_string(up)},
                          {"checks_run", std::to_string(monitor_.counters().runs)},

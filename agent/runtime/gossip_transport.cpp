@@ -25,7 +25,7 @@ bool is_ping_stream(swim::StreamId id) {
 // Returns true if some member in `state` advertises an address in the family of `peer`. A
 // dual-stack peer may connect over IPv6 although its cluster uses only IPv4.
 bool lists_family_of(const swim::PushPullMessage& state, const Endpoint& peer) {
-    return std::any_of(state.nodes.begin(), state.nodes.end(), [&](const swim::NodeState& node) {
+    return std::ranges::any_of(state.nodes, [&](const swim::NodeState& node) {
         const std::optional<Endpoint> address = Endpoint::from_bytes(node.ip, node.port);
         return address && address->is_ipv4() == peer.is_ipv4();
     });

@@ -18,8 +18,8 @@ void HeapTrimmer::on_output(TimePoint now, const swim::Output& output) {
     const auto is_large = [](const auto& stream) {
         return stream.bytes.size() >= large_state_size;
     };
-    if (std::any_of(output.opens.begin(), output.opens.end(), is_large) ||
-        std::any_of(output.replies.begin(), output.replies.end(), is_large)) {
+    if (std::ranges::any_of(output.opens, is_large) ||
+        std::ranges::any_of(output.replies, is_large)) {
         trim_at_ = std::min(trim_at_, now + trim_delay);
     }
 }

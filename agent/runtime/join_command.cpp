@@ -52,8 +52,7 @@ Result<JoinCommand::Output> JoinCommand::read_seeds(const process::ProcessPool::
         rest.remove_prefix(std::min(rest.size(), line.size() + 1));
         // Some inventories print their addresses on one line.
         std::string words(line.substr(0, line.find('#')));
-        std::replace_if(
-            words.begin(), words.end(), [](char c) { return c == ' ' || c == '\t'; }, ',');
+        std::ranges::replace_if(words, [](char c) { return c == ' ' || c == '\t'; }, ',');
         for (std::string& seed : format::split_list(words)) {
             const Result<net::Seed> parsed = net::parse_seed(seed, 1);
             if (!parsed && output.skipped.empty())

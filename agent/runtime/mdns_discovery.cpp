@@ -97,7 +97,7 @@ Endpoint MdnsDiscovery::offered_on(const net::HostAddress& link) const {
     const Endpoint advertised = address_.choice().endpoint.plain();
     if (!may_move_())
         return advertised;
-    const auto preferred = std::find_if(links_.begin(), links_.end(), [&](const auto& each) {
+    const auto preferred = std::ranges::find_if(links_, [&](const auto& each) {
         return each.address().device() == link.device() &&
                each.address().ip.is_ipv4() == advertised.is_ipv4();
     });
@@ -111,7 +111,7 @@ bool MdnsDiscovery::is_own_offer(const Endpoint& peer) const {
         return peer == link.address().ip.with_port(advertised.port());
     };
     return peer == advertised ||
-           (address_.is_automatic() && std::any_of(links_.begin(), links_.end(), is_offered));
+           (address_.is_automatic() && std::ranges::any_of(links_, is_offered));
 }
 
 // Live members are joined only the first time, which announces this agent's own join.
@@ -128,7 +128,7 @@ void MdnsDiscovery::select_peers(std::vector<Endpoint>& peers) {
     }
     peers.resize(std::min(peers.size(), max_discovered_joins));
     // The route to the first peer may decide the advertised address, so prefer the current one.
-    std::stable_partition(peers.begin(), peers.end(), [this](const Endpoint& peer) {
+    std::ranges::stable_partition(peers, [this](const Endpoint& peer) {
         return net::source_toward(peer).value_or(Endpoint()).same_host(address_.choice().endpoint);
     });
 }

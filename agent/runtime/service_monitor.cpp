@@ -148,7 +148,7 @@ void ServiceMonitor::readdress(const Bytes& host, const net::Resolved& answer) {
         const services::Spec& spec = each.second.spec;
         return !spec.registered && spec.description.host == host && spec.address != address;
     };
-    if (std::none_of(instances_.all().begin(), instances_.all().end(), is_outdated))
+    if (std::ranges::none_of(instances_.all(), is_outdated))
         return;
     LocalInstances next = instances_;
     next.readdress(host, address);
@@ -303,10 +303,9 @@ bool ServiceMonitor::is_offered_elsewhere(BytesView service, const cluster::Tags
     // An extra instance cannot stand in for one with a tag, which rings and picks by key need.
     const std::vector<services::ServiceTag> tagged =
         driver_.node().feature<Publication>().announcer().wanted().tagged();
-    const bool has_tag = std::any_of(tagged.begin(), tagged.end(), [service](const auto& tag) {
-        return tag.name.service == service;
-    });
-    return std::any_of(members.begin(), members.end(), [&](const MemberView& each) {
+    const bool has_tag = std::ranges::any_of(
+        tagged, [service](const auto& tag) { return tag.name.service == service; });
+    return std::ranges::any_of(members, [&](const MemberView& each) {
         services::Host host = host_of(each);
         if (has_tag)
             host.published = nullptr;
@@ -324,8 +323,7 @@ bool ServiceMonitor::can_spare(BytesView service) const {
                !is_offered_elsewhere(service, ring_config.filter);
     };
     const std::vector<ring::Tracker>& rings = node.rings().all();
-    return is_offered_elsewhere(service) &&
-           std::none_of(rings.begin(), rings.end(), needs_this_member);
+    return is_offered_elsewhere(service) && std::ranges::none_of(rings, needs_this_member);
 }
 
 void ServiceMonitor::review_damping() {

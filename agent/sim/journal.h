@@ -30,9 +30,8 @@ public:
     // Gives the snapshot what the agent loads at a start.
     void load(Snapshot& snapshot) const {
         const auto is_early = [this](std::uint64_t seq) { return seq + late_changes <= newest_; };
-        snapshot.delivered_events.assign(events_.begin(), events_.end());
-        snapshot.early_events =
-            static_cast<std::size_t>(std::count_if(seqs_.begin(), seqs_.end(), is_early));
+        snapshot.delivered_events.assign_range(events_);
+        snapshot.early_events = static_cast<std::size_t>(std::ranges::count_if(seqs_, is_early));
     }
 
     const std::deque<cluster::IncomingEvent>& user_events() const { return events_; }

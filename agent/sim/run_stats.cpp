@@ -19,7 +19,7 @@ Duration quantile(const std::vector<Duration>& sorted, std::size_t percent) {
 Distribution distribution_of(std::vector<Duration> durations) {
     if (durations.empty())
         return {};
-    std::sort(durations.begin(), durations.end());
+    std::ranges::sort(durations);
     return {.count = durations.size(),
             .first = durations.front(),
             .median = quantile(durations, 50),

@@ -34,8 +34,8 @@ void rolling_restart(ScenarioRunner& runner) {
         }
         world.run_until(
             [&] {
-                return std::all_of(current_batch.begin(), current_batch.end(),
-                                   [&](HostId host) { return !world.running(host); });
+                return std::ranges::all_of(current_batch,
+                                           [&](HostId host) { return !world.running(host); });
             },
             leave_timeout);
         world.run_for(downtime);
@@ -134,9 +134,7 @@ std::span<const Scenario> scenarios() {
 }
 
 const Scenario* find_scenario(std::string_view name) {
-    const auto found =
-        std::find_if(all_scenarios.begin(), all_scenarios.end(),
-                     [&](const Scenario& scenario) { return scenario.name == name; });
+    const auto found = std::ranges::find(all_scenarios, name, &Scenario::name);
     return found == all_scenarios.end() ? nullptr : &*found;
 }
 

@@ -187,8 +187,8 @@ void World::read_waiting(Host& host) {
     }
     std::vector<Event> stopped = std::move(host.deferred_stream_events);
     host.deferred_stream_events.clear();
-    std::stable_partition(stopped.begin(), stopped.end(),
-                          [](const Event& event) { return !Streams::is_deadline(event); });
+    std::ranges::stable_partition(stopped,
+                                  [](const Event& event) { return !Streams::is_deadline(event); });
     for (const Event& event : stopped)
         advance_stream(event);
 }
@@ -393,7 +393,7 @@ void World::dispatch(const Event& event) {
                     std::vector<Endpoint> seeds = host.seeds;
                     const auto& identity = host.config.identity;
                     if (identity && !node.feature<HostDriver>().knows_all_hosts())
-                        seeds.insert(seeds.end(), identity->seeds.begin(), identity->seeds.end());
+                        seeds.append_range(identity->seeds);
                     return node.seeds_resolved(now, seeds);
                 });
             }
@@ -989,7 +989,7 @@ void World::observe(Host& host, Effects& effects) {
         for (MemberEvent& event : effects.events)
             host.events.push_back({now_, std::move(event)});
         const auto append = [](auto& from, auto& to) {
-            std::move(from.begin(), from.end(), std::back_inserter(to));
+            std::ranges::move(from, std::back_inserter(to));
         };
         append(effects.conflicts, host.conflicts);
         append(effects.notices, host.notices);
@@ -1066,7 +1066,7 @@ bool World::sees(HostId observer, HostId subject, cluster::Status status) const 
 }
 
 bool World::all_see(HostId subject, cluster::Status status) const {
-    return std::all_of(hosts_.begin(), hosts_.end(), [&](const Host& host) {
+    return std::ranges::all_of(hosts_, [&](const Host& host) {
         return host.id == subject || host.process != ProcessState::Running ||
                sees(host.id, subject, status);
     });

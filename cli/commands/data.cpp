@@ -121,8 +121,8 @@ struct DataList final : MusterdCommand {
             return context.fail(reply.error());
         warn_of_stale_data(context, *reply);
         // Waiting cannot help with a member that has failed or left.
-        const bool is_stale = std::any_of(
-            reply->members.begin(), reply->members.end(), [this](const api::MemberData& each) {
+        const bool is_stale =
+            std::ranges::any_of(reply->members, [this](const api::MemberData& each) {
                 return each.stale && (each.status == "alive" || !request.member.empty());
             });
         return context.print(context.json() ? to_json(*reply) : data_table(*reply),

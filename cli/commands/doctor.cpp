@@ -126,8 +126,7 @@ struct ClusterFindings {
                 {"Versions", "versions", versions, api::Field::JsonOmitIfEmpty}};
     }
     bool is_healthy() const {
-        return findings.empty() &&
-               std::all_of(members.begin(), members.end(), [](const MemberFindings& each) {
+        return findings.empty() && std::ranges::all_of(members, [](const MemberFindings& each) {
                    return each.answered && each.findings.empty();
                });
     }
@@ -181,8 +180,7 @@ std::string cluster_notes_text(const ClusterFindings& all) {
 
 // Returns the remedy for an invited host that has failed, or an empty string for any other member.
 std::string failed_host_remedy(const Bytes& name, const ClusterFindings& all) {
-    const auto host = std::find_if(all.absent.begin(), all.absent.end(),
-                                   [&](const api::AbsentHost& each) { return each.name == name; });
+    const auto host = std::ranges::find(all.absent, name, &api::AbsentHost::name);
     if (host == all.absent.end() || host->status != "failed")
         return {};
     if (host->since_ns)
@@ -256,8 +254,7 @@ bool has_missed_cluster_start(const Bytes& name, const std::vector<api::AbsentHo
 void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindings& all) {
     std::map<Bytes, api::AbsentHost> latest;
     std::map<Bytes, std::ptrdiff_t> reporters;
-    const auto answers = std::count_if(all.members.begin(), all.members.end(),
-                                       [](const MemberFindings& each) { return each.answered; });
+    const auto answers = std::ranges::count_if(all.members, &MemberFindings::answered);
     for (const api::AbsentHost& host : reports) {
         ++reporters[host.name];
         api::AbsentHost& known = latest.try_emplace(host.name, host).first->second;
@@ -267,8 +264,8 @@ void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindin
     for (auto& [name, host] : latest) {
         if (host.status.empty() && has_missed_cluster_start(name, reports))
             host.status = "failed";
-        const auto position = std::lower_bound(
-            all.members.begin(), all.members.end(), name,
+        const auto position = std::ranges::lower_bound(
+            all.members, name,
             [](const MemberFindings& each, const Bytes& wanted) { return each.member < wanted; });
         const bool was_asked = position != all.members.end() && position->member == name;
         if (was_asked && position->answered)
@@ -291,8 +288,8 @@ void add_old_voters(const Context& context, ClusterFindings& all) {
     if (!election || !list)
         return;
     for (const api::AbsentHost& host : all.absent) {
-        const auto member = std::find_if(list->members.begin(), list->members.end(),
-                                         [&](const auto& each) { return each.name == host.name; });
+        const auto member = std::ranges::find_if(
+            list->members, [&](const auto& each) { return each.name == host.name; });
         const cluster::Tags* tags = member != list->members.end() ? &member->tags : nullptr;
         if (api::may_be_old_voter(host.name, tags, election->voters))
             all.old_voters.push_back(host.name);
@@ -315,7 +312,7 @@ Result<ClusterFindings> collect_findings(const Context& context) {
             continue;
         answering.push_back(each.member);
         // One merged list replaces each member's note about absent hosts.
-        absent.insert(absent.end(), reply->absent.begin(), reply->absent.end());
+        absent.append_range(reply->absent);
         std::erase_if(all.members.back().notes, [](const std::string& note) {
             return note.starts_with(api::absent_hosts_prefix);
         });
@@ -337,7 +334,7 @@ void add_identity_finding(const Context& context, std::vector<api::Finding>& fin
     };
     if (!is_in(std::string(api::system_socket), context.target().sockets) ||
         ::access(os::service_identity_file, F_OK) != 0 ||
-        std::any_of(findings.begin(), findings.end(), is_reported)) {
+        std::ranges::any_of(findings, is_reported)) {
         return;
     }
     Result<Client> client = context.connect_to_musterd();

@@ -320,7 +320,7 @@ std::vector<api::LeaderReply::Voter> spares_of(const Context& context,
     for (const api::MemberInfo* member : api::by_name(list->members)) {
         const auto is_member = [&](const auto& voter) { return voter.name == member->name; };
         if (cluster::is_candidate(member->tags) && member->status != api::MemberStatus::Left &&
-            std::none_of(reply.voters.begin(), reply.voters.end(), is_member)) {
+            std::ranges::none_of(reply.voters, is_member)) {
             spares.push_back({member->name, {}, member->status == api::MemberStatus::Alive});
         }
     }
@@ -460,7 +460,7 @@ bool is_reachable(const api::LeaderReply::Voter& voter, const api::MembersReply&
         return each.name == voter.name && (each.status == api::MemberStatus::Leaving ||
                                            each.status == api::MemberStatus::Left);
     };
-    return voter.reachable && std::none_of(list.members.begin(), list.members.end(), has_departed);
+    return voter.reachable && std::ranges::none_of(list.members, has_departed);
 }
 
 void add_leader_commands(CommandTable& table) {

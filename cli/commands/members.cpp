@@ -190,8 +190,8 @@ std::optional<std::size_t> voter_count_with(Client& client, const Bytes& name) {
     const Result<api::LeaderReply> reply = client.call(commands::leader);
     if (!reply || reply->voters.empty())
         return std::nullopt;
-    const bool is_voter = std::any_of(reply->voters.begin(), reply->voters.end(),
-                                      [&](const auto& voter) { return voter.name == name; });
+    const bool is_voter =
+        std::ranges::any_of(reply->voters, [&](const auto& voter) { return voter.name == name; });
     return is_voter ? reply->voters.size() : 0;
 }
 

@@ -92,8 +92,7 @@ std::string lost_records_text(std::uint64_t count) {
 // Returns a higher number for a more severe level. The agent says "error" where Serf says "err".
 std::size_t severity(std::string_view level) {
     constexpr std::array<std::string_view, 4> below_error{"trace", "debug", "info", "warn"};
-    return static_cast<std::size_t>(std::find(below_error.begin(), below_error.end(), level) -
-                                    below_error.begin());
+    return static_cast<std::size_t>(std::ranges::find(below_error, level) - below_error.begin());
 }
 
 // Unlike Serf, musterd sends only the lines that it also writes to its log.
@@ -309,9 +308,8 @@ std::string info_sections(const api::StatsReply& stats) {
         for (const auto& [key, value] : values)
             rows.push_back({"  " + printable(key), printable(value)});
         if (name != "tags") {
-            std::stable_sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) {
-                return bucket_rank(a) < bucket_rank(b);
-            });
+            std::ranges::stable_sort(
+                rows, [](const Row& a, const Row& b) { return bucket_rank(a) < bucket_rank(b); });
         }
         text += "\n" + printable(name) + ":\n" + render_table(rows);
     }

@@ -33,8 +33,8 @@ struct TraceMessage final : Command {
         const Result<api::TraceReply> trace = context.request(commands::trace, request);
         if (!trace)
             return context.fail(trace.error());
-        const bool all = std::all_of(trace->members.begin(), trace->members.end(),
-                                     [](const auto& member) { return member.after.has_value(); });
+        const bool all = std::ranges::all_of(
+            trace->members, [](const auto& member) { return member.after.has_value(); });
         return context.print(context.json() ? to_json_lines(trace->members) : trace_text(*trace),
                              all ? ExitStatus::Done : ExitStatus::No);
     }

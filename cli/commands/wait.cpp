@@ -44,7 +44,7 @@ Result<std::string> ring_disagreement(Client& client, const Bytes& ring,
 // only on a member that is held out, because that member still reports its checks.
 Result<void> discount_reserves(Client& client, std::vector<api::InstanceInfo>& instances) {
     const auto is_used_reserve = [](const auto& each) { return each.healthy && each.reserve; };
-    if (std::none_of(instances.begin(), instances.end(), is_used_reserve))
+    if (std::ranges::none_of(instances, is_used_reserve))
         return {};
     const auto list = client.call(commands::members, {});
     if (!list)
@@ -54,7 +54,7 @@ Result<void> discount_reserves(Client& client, std::vector<api::InstanceInfo>& i
             return member.name == instance.member && member.held_until_ns;
         };
         if (is_used_reserve(instance) &&
-            std::none_of(list->members.begin(), list->members.end(), is_its_held_out_member)) {
+            std::ranges::none_of(list->members, is_its_held_out_member)) {
             instance.healthy = false;
             instance.reason.text = "only a reserve";
         }
@@ -245,9 +245,8 @@ std::string WaitConditions::unmet(const api::MembersReply& list,
                                   const api::LeaderReply& election) const {
     std::string text;
     const auto add = [&](const std::string& part) { append_item(text, part, "; "); };
-    const auto alive = static_cast<std::uint64_t>(std::count_if(
-        list.members.begin(), list.members.end(),
-        [](const api::MemberInfo& member) { return member.status == api::MemberStatus::Alive; }));
+    const auto alive = static_cast<std::uint64_t>(
+        std::ranges::count(list.members, api::MemberStatus::Alive, &api::MemberInfo::status));
     if (alive < members.value_or(0))
         add(std::to_string(alive) + " of " + std::to_string(*members) + " members are alive");
     for (const auto& [name, expected] : statuses) {

@@ -114,9 +114,8 @@ private:
             return std::tuple(binds && is_foreign && !ip.is_loopback(), ip.is_loopback(),
                               ip.is_ipv4() != wants_ipv4, is_foreign, ip);
         };
-        const Endpoint best = *std::min_element(
-            found->begin(), found->end(),
-            [&](const Endpoint& a, const Endpoint& b) { return rank(a) < rank(b); });
+        const Endpoint best = *std::ranges::min_element(
+            *found, [&](const Endpoint& a, const Endpoint& b) { return rank(a) < rank(b); });
         if (best.is_wildcard()) {
             return Error{key + ": '" + name + "' resolves to the wildcard address " +
                          best.ip_text()};

@@ -42,7 +42,7 @@ public:
         const auto is_attached = [](const CheckSpec& each) {
             return each.kind == CheckKind::Attached;
         };
-        if (is_attached(spec_) && std::any_of(checks.begin(), checks.end(), is_attached))
+        if (is_attached(spec_) && std::ranges::any_of(checks, is_attached))
             fail("check", R"(an instance can have only one "attached" check)");
         if (checks.size() == services::max_checks) {
             fail("check", "an instance can have at most " + std::to_string(services::max_checks) +
@@ -130,7 +130,7 @@ private:
         read_choice("follow_redirects", spec_.follows_redirects,
                     {{"true", true}, {"false", false}});
         const auto headers = pairs("headers", R"({ Host = "example.com" })");
-        spec_.headers.assign(headers.begin(), headers.end());
+        spec_.headers.assign_range(headers);
         if (auto result = services::validate_headers(spec_.headers); !result)
             fail("headers", result.error().text);
     }
@@ -159,15 +159,14 @@ private:
             spec_.arguments = *run;
         if (spec_.arguments.empty() || spec_.arguments.front().empty())
             fail("run", R"(a command is required (run = ["PROGRAM", "ARGUMENT"]))");
-        if (std::any_of(spec_.arguments.begin(), spec_.arguments.end(), has_nul))
+        if (std::ranges::any_of(spec_.arguments, has_nul))
             fail("run", "the command contains a NUL byte");
         spec_.environment = read_environment();
     }
 
     void read_id(const std::vector<CheckSpec>& others) {
         const auto is_taken = [&] {
-            return std::any_of(others.begin(), others.end(),
-                               [this](const CheckSpec& each) { return each.id == spec_.id; });
+            return std::ranges::contains(others, spec_.id, &CheckSpec::id);
         };
         if (!is_nested_ || !read_text("id", spec_.id)) {
             spec_.id = spec_.kind_name();
@@ -267,7 +266,7 @@ std::vector<Option> with_check_options(const char* section, std::vector<Option> 
          {Time},
          "Required for `ttl`: how long a pass is valid, from 200ms to 24h."},
     };
-    options.insert(options.end(), added.begin(), added.end());
+    options.append_range(added);
     return options;
 }
 
@@ -288,7 +287,7 @@ std::optional<std::vector<CheckSpec>> parse_checks(const ConfigTable& provide, s
         reader.append_errors(errors);
     };
     add(provide);
-    std::for_each(provide.checks.begin(), provide.checks.end(), add);
+    std::ranges::for_each(provide.checks, add);
     return errors.size() == errors_before ? std::optional(std::move(checks)) : std::nullopt;
 }
 

@@ -27,7 +27,7 @@ std::string handler_error_prefix(const std::string& text) {
 // Returns true if the text before the first '=' seems to be a part of the command.
 bool has_arguments(const std::string& on_text) {
     const std::vector<std::string> filters = hooks::EventSet::split(on_text);
-    return std::any_of(filters.begin(), filters.end(), [](const std::string& filter) {
+    return std::ranges::any_of(filters, [](const std::string& filter) {
         return format::trim(filter).find_first_of(" \t\n") != std::string_view::npos;
     });
 }
@@ -76,9 +76,8 @@ Result<std::vector<hooks::Spec>> parse_event_handlers(const std::vector<std::str
         Result<hooks::Spec> spec = parse_event_handler(text);
         if (!spec)
             return spec.error();
-        const auto duplicates = std::count_if(
-            specs.begin(), specs.end(),
-            [&](const hooks::Spec& before) { return before.name.starts_with(spec->name); });
+        const auto duplicates = std::ranges::count_if(
+            specs, [&](const hooks::Spec& before) { return before.name.starts_with(spec->name); });
         if (duplicates > 0)
             spec->name += "-" + std::to_string(duplicates + 1);
         specs.push_back(*std::move(spec));

@@ -63,7 +63,7 @@ Result<std::vector<std::string>> sorted_names_in(const std::string& directory,
     }
     if (errno != 0)
         return cannot_read(directory);
-    std::sort(names.begin(), names.end());
+    std::ranges::sort(names);
     return names;
 }
 
@@ -141,7 +141,7 @@ std::vector<std::string> skipped_files_in(const std::string& directory) {
             names.push_back(name);
         }
     }
-    std::sort(names.begin(), names.end());
+    std::ranges::sort(names);
     return names;
 }
 
@@ -165,7 +165,7 @@ std::vector<std::string> unread_files_beside(const std::string& config_file) {
             return std::filesystem::equivalent(file, other, error);
         };
         return !std::filesystem::is_regular_file(file, error) ||
-               std::any_of(loaded.begin(), loaded.end(), is_same);
+               std::ranges::any_of(loaded, is_same);
     });
     return unread;
 }

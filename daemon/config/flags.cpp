@@ -58,7 +58,7 @@ std::vector<std::string> unknown_argument_errors(const std::vector<std::string>&
         }
         // CLI11 reads -http-port as -h followed by -ttp-port.
         if (!format::option_name(argument).empty() &&
-            std::count(arguments.begin(), arguments.end(), "-h" + argument.substr(1)) > 0) {
+            std::ranges::count(arguments, "-h" + argument.substr(1)) > 0) {
             argument.insert(1, "h");
         }
         const std::string flag = format::option_name(argument);
@@ -150,8 +150,8 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     RehearseFlags rehearse_flags;
     const CLI::App* const rehearse = add_rehearse_command(app, rehearse_flags);
     // In `import-serf ... -- ARGUMENTS`, the arguments are Serf's, and CLI11 must not see them.
-    const auto own_end = std::find(std::find(arguments.begin(), arguments.end(), "import-serf"),
-                                   arguments.end(), "--");
+    const auto own_end =
+        std::find(std::ranges::find(arguments, "import-serf"), arguments.end(), "--");
     SerfSources serf_sources;
     if (own_end != arguments.end())
         serf_sources.command_line.assign(own_end + 1, arguments.end());
@@ -215,7 +215,7 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
             values[i] = {flags[i]->results().back()};  // "true" unless written as --flag=VALUE
         if (auto result = format::check_has_value(arguments, options[i].flag(), values[i]); !result)
             out.errors.push_back(result.error().text);
-        else if (std::count(values[i].begin(), values[i].end(), "") > 0)
+        else if (std::ranges::count(values[i], "") > 0)
             out.errors.push_back(empty_value_error(options[i].flag()));
         out.values.push_back({&options[i], std::move(values[i]), {Source::Flag, {}, 0}});
     }

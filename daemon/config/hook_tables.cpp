@@ -118,7 +118,7 @@ private:
                                                       : BytesView(run->front());
         if (first.find_first_not_of(" \t\n") == std::string_view::npos)
             return fail(key, "the command is empty");
-        if (std::any_of(spec_.arguments.begin(), spec_.arguments.end(), has_nul))
+        if (std::ranges::any_of(spec_.arguments, has_nul))
             fail(key, "the command contains a NUL byte");
     }
 
@@ -350,9 +350,8 @@ std::vector<hooks::Spec> parse_hook_tables(const std::vector<ConfigTable>& table
         const std::optional<Spec> spec = reader.read();
         if (spec) {
             reader.check(mode);
-            const auto other = std::find_if(specs.begin(), specs.end(), [&](const Spec& each) {
-                return each.name == spec->name;
-            });
+            const auto other = std::ranges::find_if(
+                specs, [&](const Spec& each) { return each.name == spec->name; });
             if (other != specs.end()) {
                 const ConfigTable& first =
                     *accepted[static_cast<std::size_t>(other - specs.begin())];

@@ -25,7 +25,7 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
                " exists (fix or remove the credential)";
     }
     const auto keys = credential->keys();
-    const auto missing = std::count_if(keys.begin(), keys.end(), [&](const swim::Key& key) {
+    const auto missing = std::ranges::count_if(keys, [&](const swim::Key& key) {
         const auto used_keys = used.keys();
         return !is_in(key, used_keys);
     });

@@ -146,7 +146,7 @@ Result<void> check_specs_fit(const std::vector<services::Spec>& specs, const ser
             spec.address = *Endpoint::parse("255.255.255.254", 0);
         offers.push_back(spec.offer(/*up=*/false));
     };
-    std::for_each(specs.begin(), specs.end(), add);
+    std::ranges::for_each(specs, add);
     if (added != nullptr)
         add(*added);
     const services::Roster roster = services::Roster().with(std::move(offers), room);
@@ -172,7 +172,7 @@ std::vector<services::Spec> read_provide_tables(const std::vector<ConfigTable>& 
             break;
         ProvideTableReader reader(table, environment);
         if (const std::optional<services::Spec> spec = reader.read(untested_ports, errors)) {
-            const auto other = std::find_if(specs.begin(), specs.end(), [&](const auto& each) {
+            const auto other = std::ranges::find_if(specs, [&](const auto& each) {
                 return each.name == spec->name || consul_id_of(each) == consul_id_of(*spec);
             });
             const Result<void> result = room && other == specs.end()

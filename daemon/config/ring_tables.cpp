@@ -53,9 +53,8 @@ Result<void> store_ring_value(const ConfigValue& setting, ring::RawRingConfig& t
 
 // Returns the origin of `key`, or that of the table if it does not set the key.
 const Origin& origin_of_key(std::string_view key, const ConfigTable& table) {
-    const auto found =
-        std::find_if(table.values.begin(), table.values.end(),
-                     [&](const ConfigValue& setting) { return setting.option->key == key; });
+    const auto found = std::ranges::find_if(
+        table.values, [&](const ConfigValue& setting) { return setting.option->key == key; });
     return found == table.values.end() ? table.origin : found->origin;
 }
 
@@ -122,8 +121,8 @@ std::vector<ring::RingConfig> parse_ring_tables(const std::vector<ConfigTable>& 
             errors.push_back(origin_prefix(origin_of_key(invalid_key, table)) + ring.error().text);
             continue;
         }
-        const auto other = std::find_if(rings.begin(), rings.end(),
-                                        [&](const auto& each) { return each.name == ring->name; });
+        const auto other =
+            std::ranges::find_if(rings, [&](const auto& each) { return each.name == ring->name; });
         if (other != rings.end()) {
             const ConfigTable& first = *accepted[static_cast<std::size_t>(other - rings.begin())];
             errors.push_back(origin_prefix(table.origin) + "ring '" + ring->name +

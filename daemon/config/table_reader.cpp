@@ -73,8 +73,8 @@ void TableReader::fail(std::string_view key, const std::string& text) {
 }
 
 void TableReader::append_errors(std::vector<std::string>& out) {
-    std::stable_sort(errors_.begin(), errors_.end(),
-                     [](const auto& a, const auto& b) { return a.first < b.first; });
+    std::ranges::stable_sort(errors_,
+                             [](const auto& a, const auto& b) { return a.first < b.first; });
     for (auto& [line, text] : errors_)
         out.push_back(std::move(text));
 }

@@ -41,7 +41,7 @@ const char* syntax_hint(std::string_view error, std::string_view text) {
         return provide_hint;
     // See TomlText::ascii().
     if (error.find("?'") != absent &&
-        std::any_of(text.begin(), text.end(), [](char c) { return octet(c) > 127; })) {
+        std::ranges::any_of(text, [](char c) { return octet(c) > 127; })) {
         return " (non-ASCII characters are shown as ?, and are valid only within straight quotes)";
     }
     if (error.find("unescaped control characters") != absent)
@@ -137,7 +137,7 @@ std::string missing_quotes_error(const BareValue& value, const std::vector<Optio
         return fmt::format("{} must be {}", value.key, expected_type(option->value.kind));
     }
     // The brackets may be those of an IPv6 address.
-    if (value.is_in_list && std::count(value.text.begin(), value.text.end(), ':') < 2)
+    if (value.is_in_list && std::ranges::count(value.text, ':') < 2)
         return fmt::format(R"(text needs quotes (write {} = ["...", "..."]))", value.key);
     const bool is_shown = is_known && !may_hold_secret(*option) && !value.is_in_list &&
                           value.text.find_first_of("\"'\\?=") == std::string_view::npos;
@@ -287,7 +287,7 @@ public:
     // Returns the result. Errors are sorted by line, because toml++ iterates in key order.
     FileValues take() {
         const auto by_line = [](const auto& a, const auto& b) { return a.first < b.first; };
-        std::stable_sort(errors_.begin(), errors_.end(), by_line);
+        std::ranges::stable_sort(errors_, by_line);
         FileValues out{std::move(values_), std::move(rings_), std::move(hooks_), {}};
         out.warnings = std::move(warnings_);
         out.provides = std::move(provides_);
@@ -409,7 +409,7 @@ private:
                      const std::vector<Option>& options, std::vector<ConfigTable>& out) {
         const toml::array* tables = node.as_array();
         const bool are_tables =
-            tables != nullptr && std::all_of(tables->begin(), tables->end(), [](const auto& each) {
+            tables != nullptr && std::ranges::all_of(*tables, [](const auto& each) {
                 return each.as_table() != nullptr;
             });
         if (!are_tables)
@@ -426,13 +426,12 @@ private:
                                std::move(table_reader.values_),
                                std::move(table_reader.checks_)});
             }
-            errors_.insert(errors_.end(), table_reader.errors_.begin(), table_reader.errors_.end());
+            errors_.append_range(table_reader.errors_);
         }
     }
 
     bool is_section(std::string_view key) const {
-        return std::any_of(options_.begin(), options_.end(),
-                           [&](const Option& option) { return option.section == key; });
+        return std::ranges::contains(options_, key, &Option::section);
     }
 
     // Returns the error for an unknown key, with a suggestion if there is one.

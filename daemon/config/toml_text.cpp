@@ -99,9 +99,7 @@ TomlText::TomlText(std::string_view text) {
     if (text.starts_with(byte_order_mark))
         text.remove_prefix(byte_order_mark.size());
     text_.reserve(2 * text.size());
-    const auto line = [this] {
-        return static_cast<unsigned>(std::count(text_.begin(), text_.end(), '\n') + 1);
-    };
+    const auto line = [this] { return static_cast<unsigned>(std::ranges::count(text_, '\n') + 1); };
     std::size_t parts = 1;
     while (!text.empty()) {
         // Outside strings and comments, only a key can have several dots between two separators.
@@ -116,12 +114,10 @@ TomlText::TomlText(std::string_view text) {
         text.remove_prefix(token.size());
         if (!curly_quote_ && has_misplaced_curly_quote(token))
             curly_quote_ = line();
-        if (c == '\'' &&
-            std::any_of(token.begin(), token.end(), [](char b) { return octet(b) > 127; })) {
+        if (c == '\'' && std::ranges::any_of(token, [](char b) { return octet(b) > 127; }))
             append_as_ascii(to_basic_string(token), text_);
-        } else {
+        else
             append_as_ascii(token, text_);
-        }
     }
     for (std::size_t at = 0; at < text_.size(); ++at)
         if (text_[at] == '\n')

@@ -195,8 +195,8 @@ private:
         if (e.replace_after)
             require_positive("election.replace_after", *e.replace_after);
         std::vector<Bytes> names = e.list;
-        std::sort(names.begin(), names.end());
-        const auto duplicate = std::adjacent_find(names.begin(), names.end());
+        std::ranges::sort(names);
+        const auto duplicate = std::ranges::adjacent_find(names);
         if (duplicate != names.end())
             fail("election.voters", "\"" + *duplicate + "\" is listed twice");
     }

@@ -67,7 +67,7 @@ public:
 
 private:
     std::vector<ConsulService>::iterator find(BytesView id) {
-        return std::find_if(services_.begin(), services_.end(), [id](const ConsulService& each) {
+        return std::ranges::find_if(services_, [id](const ConsulService& each) {
             return each.definition.service.effective_id() == id;
         });
     }

@@ -40,7 +40,7 @@ Result<SerfJson> parse_serf_json(const std::string& name, const std::string& byt
         stream >> parsed;
     } catch (const SerfJson::parse_error& error) {
         const std::string_view read = std::string_view(text).substr(0, error.byte);
-        return Error{name + ":" + std::to_string(1 + std::count(read.begin(), read.end(), '\n')) +
+        return Error{name + ":" + std::to_string(1 + std::ranges::count(read, '\n')) +
                      ": invalid JSON (" + json_error_cause(text, read) + ")"};
     } catch (const SerfJson::out_of_range&) {
         return Error{name + ": invalid JSON (a number is too large)"};
@@ -49,8 +49,8 @@ Result<SerfJson> parse_serf_json(const std::string& name, const std::string& byt
 }
 
 bool holds_only_text(const SerfJson& container) {
-    return std::all_of(container.begin(), container.end(),
-                       [](const SerfJson& each) { return each.is_string() || each.is_null(); });
+    return std::ranges::all_of(
+        container, [](const SerfJson& each) { return each.is_string() || each.is_null(); });
 }
 
 std::string text_or_empty(const SerfJson& json) {
@@ -209,7 +209,7 @@ private:
             return;
         if (auto* const list = std::get_if<std::vector<std::string>>(&entry->second)) {
             const auto& added = std::get<std::vector<std::string>>(value);
-            list->insert(list->end(), added.begin(), added.end());
+            list->append_range(added);
         } else if (auto* const tags = std::get_if<cluster::Tags>(&entry->second)) {
             for (const auto& [name, text] : std::get<cluster::Tags>(value))
                 (*tags)[name] = text;

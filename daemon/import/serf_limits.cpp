@@ -196,10 +196,9 @@ private:
         });
         const Bytes muster_tag = election::longest_candidate_tag(/*candidate=*/false);
         while (cluster::encode_tags(tags) && !services::check_room(tags, {}, muster_tag)) {
-            const auto largest =
-                std::max_element(tags.begin(), tags.end(), [](const auto& a, const auto& b) {
-                    return a.first.size() + a.second.size() < b.first.size() + b.second.size();
-                });
+            const auto largest = std::ranges::max_element(tags, [](const auto& a, const auto& b) {
+                return a.first.size() + a.second.size() < b.first.size() + b.second.size();
+            });
             note("tags", "'" + largest->first +
                              "' was not imported: the tags leave no room for musterd's own, so "
                              "shorten this one and add it again");

@@ -34,7 +34,7 @@ std::optional<Endpoint> Endpoint::from_bytes(BytesView ip, std::uint16_t port) {
     if (ip.size() != ipv4_size && ip.size() != ipv6_size)
         return std::nullopt;
     Endpoint endpoint;
-    std::copy(ip.begin(), ip.end(), endpoint.ip_.begin());
+    std::ranges::copy(ip, endpoint.ip_.begin());
     endpoint.size_ = static_cast<std::uint8_t>(ip.size());
     endpoint.port_ = port;
     return endpoint;
@@ -69,7 +69,7 @@ Result<Endpoint> Endpoint::parse(std::string_view text, std::uint16_t default_po
     std::array<char, INET6_ADDRSTRLEN> terminated{};
     if (host.size() >= terminated.size() || host.find('\0') != std::string_view::npos)
         return bad_address(text);
-    std::copy(host.begin(), host.end(), terminated.begin());
+    std::ranges::copy(host, terminated.begin());
 
     Endpoint endpoint;
     if (!bracketed && inet_pton(AF_INET, terminated.data(), endpoint.ip_.data()) == 1) {
@@ -126,7 +126,7 @@ Endpoint Endpoint::mapped() const {
     if (size_ != ipv4_size)
         return *this;
     Endpoint wide;
-    std::copy(mapped_prefix.begin(), mapped_prefix.end(), wide.ip_.begin());
+    std::ranges::copy(mapped_prefix, wide.ip_.begin());
     std::copy_n(ip_.begin(), ipv4_size, wide.ip_.begin() + mapped_prefix.size());
     wide.size_ = ipv6_size;
     wide.port_ = port_;

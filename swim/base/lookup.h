@@ -8,7 +8,7 @@ namespace muster {
 
 template <class Value, class Range>
 bool is_in(const Value& value, const Range& range) {
-    return std::find(range.begin(), range.end(), value) != range.end();
+    return std::ranges::find(range, value) != range.end();
 }
 
 // Returns the name of an enumerator. `names` has their order, and they must count from 0.

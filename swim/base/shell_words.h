@@ -17,7 +17,7 @@ inline std::string shell_word(BytesView text) {
     const auto is_plain = [](char c) {
         return ascii::is_alphanumeric(c) || std::string_view("-._/:@+").contains(c);
     };
-    if (!text.empty() && std::all_of(text.begin(), text.end(), is_plain))
+    if (!text.empty() && std::ranges::all_of(text, is_plain))
         return std::string(text);
     std::string word = "$'";
     for (const char c : text)

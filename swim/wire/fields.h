@@ -230,8 +230,7 @@ public:
 private:
     static constexpr auto sorted = [] {
         auto rows = std::to_array(Table);
-        std::sort(rows.begin(), rows.end(),
-                  [](const auto& a, const auto& b) { return a.name < b.name; });
+        std::ranges::sort(rows, [](const auto& a, const auto& b) { return a.name < b.name; });
         return rows;
     }();
 

@@ -98,7 +98,7 @@ void wipe(Bytes& bytes) {
 }
 
 Key::Key(BytesView raw) : size_(raw.size()) {
-    std::copy(raw.begin(), raw.end(), bytes_.begin());
+    std::ranges::copy(raw, bytes_.begin());
 }
 
 Result<Key> Key::from_bytes(BytesView raw) {
@@ -142,7 +142,7 @@ Result<void> Keyring::install(const Key& key) {
 }
 
 Result<void> Keyring::use(const Key& key) {
-    const auto found = std::find(keys_.begin(), keys_.end(), key);
+    const auto found = std::ranges::find(keys_, key);
     if (found == keys_.end())
         return Error{"Requested key is not in the keyring"};
     std::rotate(keys_.begin(), found, found + 1);
@@ -150,7 +150,7 @@ Result<void> Keyring::use(const Key& key) {
 }
 
 Result<void> Keyring::remove(const Key& key) {
-    const auto found = std::find(keys_.begin(), keys_.end(), key);
+    const auto found = std::ranges::find(keys_, key);
     if (found == keys_.end())
         return {};
     if (found == keys_.begin())

@@ -170,7 +170,7 @@ bool Seal::open(BytesView payload, BytesView aad, Bytes& out) {
     const auto decrypts = [&](Cipher& cipher) {
         return cipher.decrypt(nonce, aad, ciphertext, tag, std::span(out));
     };
-    if (std::none_of(ciphers_.begin(), ciphers_.end(), decrypts)) {
+    if (std::ranges::none_of(ciphers_, decrypts)) {
         out.clear();
         return false;
     }

@@ -101,7 +101,7 @@ public:
                 std::chrono::steady_clock::now() - before;
             ms.push_back(took.count());
         }
-        std::sort(ms.begin(), ms.end());
+        std::ranges::sort(ms);
         const double median = ms[ms.size() / 2];
         std::printf("%-44s median %9.3f ms   worst %9.3f ms   of %d\n", what.c_str(), median,
                     ms.back(), rounds);

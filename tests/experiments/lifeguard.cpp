@@ -58,12 +58,9 @@ public:
             if (reports.empty())
                 continue;
             const auto later = [](const auto& a, const auto& b) { return a.second < b.second; };
-            all["first"].push_back(
-                seconds(std::min_element(reports.begin(), reports.end(), later)->second));
-            if (reports.size() == healthy) {
-                all["full"].push_back(
-                    seconds(std::max_element(reports.begin(), reports.end(), later)->second));
-            }
+            all["first"].push_back(seconds(std::ranges::min_element(reports, later)->second));
+            if (reports.size() == healthy)
+                all["full"].push_back(seconds(std::ranges::max_element(reports, later)->second));
         }
         const sim::TrafficCounters now = world_.total_traffic();
         all["fp"].push_back(static_cast<double>(false_));

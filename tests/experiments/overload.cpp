@@ -52,10 +52,8 @@ Measures congestion(const NodeConfig& config, std::uint64_t seed, std::size_t me
     world.watch([&](HostId, const Effects& effects) {
         for (const MemberEvent& event : effects.events) {
             const auto is_subject = [&](HostId host) { return world.name(host) == event.name; };
-            if (event.kind == MemberEvent::Kind::Failed &&
-                std::none_of(paused.begin(), paused.end(), is_subject)) {
+            if (event.kind == MemberEvent::Kind::Failed && std::ranges::none_of(paused, is_subject))
                 ++false_failures;
-            }
         }
     });
     for (const HostId host : paused)

@@ -47,10 +47,8 @@ sim::Hosts range(HostId first, HostId end) {
 double until_all_list(sim::World& world, const sim::Hosts& observers, std::size_t count) {
     const TimePoint begin = world.now();
     const auto agrees = [&](HostId host) { return world.node(host).stats().alive == count; };
-    while (!std::all_of(observers.begin(), observers.end(), agrees) &&
-           world.now() - begin < max_wait) {
+    while (!std::ranges::all_of(observers, agrees) && world.now() - begin < max_wait)
         world.run_for(100ms);
-    }
     return seconds(world.now() - begin);
 }
 

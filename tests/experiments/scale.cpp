@@ -145,8 +145,8 @@ private:
         }
         world_.run_until(
             [&] {
-                return std::all_of(heard_.begin(), heard_.end(),
-                                   [&](const auto& each) { return each.size() == world_.size(); });
+                return std::ranges::all_of(
+                    heard_, [&](const auto& each) { return each.size() == world_.size(); });
             },
             patience);
         for (std::size_t i = 0; i < events; ++i) {

@@ -58,7 +58,7 @@ std::optional<double> figure_of(Figure figure, std::vector<double> values) {
         return std::nullopt;
     if (figure == Figure::Mean)
         return sum / count;
-    std::sort(values.begin(), values.end());
+    std::ranges::sort(values);
     const double share = figure == Figure::Median ? 0.5
                          : figure == Figure::P99  ? 0.99
                          : figure == Figure::P999 ? 0.999
@@ -67,14 +67,13 @@ std::optional<double> figure_of(Figure figure, std::vector<double> values) {
 }
 
 void Table::add(const std::string& row, const Measures& measures) {
-    auto found = std::find_if(rows_.begin(), rows_.end(),
-                              [&](const Row& known) { return known.name == row; });
+    auto found = std::ranges::find(rows_, row, &Row::name);
     if (found == rows_.end())
         found = rows_.insert(rows_.end(), {row, 0, {}});
     ++found->runs;
     for (const auto& [name, values] : measures) {
         std::vector<double>& all = found->measures[name];
-        all.insert(all.end(), values.begin(), values.end());
+        all.append_range(values);
     }
 }
 

@@ -98,8 +98,7 @@ std::span<const Variant> variants() {
 }
 
 const Variant& variant(std::string_view name) {
-    const auto found = std::find_if(std::begin(all), std::end(all),
-                                    [&](const Variant& each) { return each.name == name; });
+    const auto found = std::ranges::find(all, name, &Variant::name);
     MUSTER_ASSERT(found != std::end(all));
     return *found;
 }

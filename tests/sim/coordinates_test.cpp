@@ -44,7 +44,7 @@ std::vector<double> errors(const Sim& sim) {
             }
         }
     }
-    std::sort(all.begin(), all.end());
+    std::ranges::sort(all);
     return all;
 }
 

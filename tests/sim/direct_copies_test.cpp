@@ -28,9 +28,9 @@ struct IdleCluster : Sim {
             const auto is_update = [&](const MemberEvent& event) {
                 return event.kind == MemberEvent::Kind::Update;
             };
-            received[host] += effects.user_events.size() + effects.queries.size() +
-                              static_cast<std::size_t>(std::count_if(
-                                  effects.events.begin(), effects.events.end(), is_update));
+            received[host] +=
+                effects.user_events.size() + effects.queries.size() +
+                static_cast<std::size_t>(std::ranges::count_if(effects.events, is_update));
         });
     }
 
@@ -57,9 +57,8 @@ struct IdleCluster : Sim {
     }
     // Returns the number of members, the origin included, that have had exactly `count` changes.
     std::size_t members_with(std::size_t count) const {
-        return static_cast<std::size_t>(
-            std::count_if(received.begin(), received.end(),
-                          [&](const auto& each) { return each.second == count; }));
+        return static_cast<std::size_t>(std::ranges::count_if(
+            received, [&](const auto& each) { return each.second == count; }));
     }
     Duration time_until(const std::function<bool()>& condition) {
         const TimePoint begin = now();
@@ -176,7 +175,7 @@ TEST_CASE("Direct copies: a member that misses its copy is no later than with go
             delays.push_back(sim.time_until([&] { return sim.received[9] == sim.changes; }));
             sim.run_for(3s);
         }
-        std::sort(delays.begin(), delays.end());
+        std::ranges::sort(delays);
         return delays[delays.size() / 2];
     };
     CAPTURE(is_link_cut, kind);

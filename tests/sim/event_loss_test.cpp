@@ -10,8 +10,8 @@ namespace {
 // Counts over all runs of the host.
 std::size_t count_events(const Sim& sim, HostId host, BytesView name) {
     const auto& events = sim.host(host).user_events;
-    return static_cast<std::size_t>(std::count_if(
-        events.begin(), events.end(), [&](const auto& event) { return event.name == name; }));
+    return static_cast<std::size_t>(
+        std::ranges::count_if(events, [&](const auto& event) { return event.name == name; }));
 }
 
 Options with_snapshots() {

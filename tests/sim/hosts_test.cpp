@@ -1,4 +1,6 @@
 // Invitations and evictions among whole nodes (docs/internals/hosts.md, "Schedules").
+#include <algorithm>
+
 #include "agent/core/cluster/wire/query_messages.h"
 #include "agent/features/hosts/driver/host_driver.h"
 #include "swim/base/lookup.h"
@@ -73,13 +75,12 @@ public:
         return letters;
     }
     bool all_have(const Hosts& hosts, const std::string& letters) const {
-        return std::all_of(hosts.begin(), hosts.end(),
-                           [&](HostId host) { return keys(host) == letters; });
+        return std::ranges::all_of(hosts, [&](HostId host) { return keys(host) == letters; });
     }
     bool all_alive(const Hosts& hosts) const {
-        return std::all_of(hosts.begin(), hosts.end(), [&](HostId a) {
-            return std::all_of(hosts.begin(), hosts.end(),
-                               [&](HostId b) { return sim_.sees(a, b, Status::Alive); });
+        return std::ranges::all_of(hosts, [&](HostId a) {
+            return std::ranges::all_of(hosts,
+                                       [&](HostId b) { return sim_.sees(a, b, Status::Alive); });
         });
     }
     Hosts everyone() const {
@@ -156,8 +157,8 @@ void count_unreadable(Sim& sim, const Hosts& hosts, std::size_t& count) {
         }
         const auto ciphers = sim.host(*sent.to).seal.ciphers();
         const swim::Key& key = sim.host(sent.from).seal.ciphers().front().key();
-        count += one_if(std::none_of(ciphers.begin(), ciphers.end(),
-                                     [&](const swim::Cipher& each) { return each.key() == key; }));
+        count += one_if(std::ranges::none_of(
+            ciphers, [&](const swim::Cipher& each) { return each.key() == key; }));
     });
 }
 

@@ -1,5 +1,7 @@
 // Leader election on whole nodes, over SWIM user messages and with the member list as hints.
 // Schedule F20 is in docs/internals/election.md.
+#include <algorithm>
+
 #include "tests/sim/voters.h"
 
 namespace muster::sim {
@@ -44,7 +46,7 @@ TEST_CASE("Leader: three voters bootstrap and elect one leader that all members 
             CHECK(view.cluster == own.cluster);
             CHECK(view.self == (host == leader));
             const auto& told = sim.host(host).leadership;
-            CHECK(std::any_of(told.begin(), told.end(), [&](const Event& event) {
+            CHECK(std::ranges::any_of(told, [&](const Event& event) {
                 return event.kind == Event::Kind::NewLeader && event.term == *own.term;
             }));
         }
@@ -409,8 +411,8 @@ TEST_CASE("Leader: a held-out voter that leaves keeps its vote") {
         sim.run_for(1min);
         REQUIRE(sim.sees(leader, voter, Status::Left));
         const auto voters = election.view(leader).voters;
-        CHECK(std::any_of(voters.begin(), voters.end(),
-                          [&](const auto& each) { return each.name == sim.name(voter); }));
+        CHECK(std::ranges::any_of(voters,
+                                  [&](const auto& each) { return each.name == sim.name(voter); }));
     }
 }
 
@@ -437,8 +439,8 @@ TEST_CASE("Leader: a voter that was stopped while the next leader was down keeps
         REQUIRE(election.leader() == next);
         REQUIRE(sim.sees(next, stopped, Status::Left));
         const auto voters = election.view(next).voters;
-        CHECK(std::any_of(voters.begin(), voters.end(),
-                          [&](const auto& each) { return each.name == sim.name(stopped); }));
+        CHECK(std::ranges::any_of(
+            voters, [&](const auto& each) { return each.name == sim.name(stopped); }));
     }
 }
 

@@ -130,8 +130,7 @@ TEST_CASE("Queries: only members that match the filter receive a query") {
     CHECK(responders_of(sim, 0, Kind::Response) == responders.told);
     CHECK(responders_of(sim, 0, Kind::Ack) == responders.told);
     const std::multiset<Bytes> meant{"n1", "n3"};
-    CHECK(
-        std::includes(meant.begin(), meant.end(), responders.told.begin(), responders.told.end()));
+    CHECK(std::ranges::includes(meant, responders.told));
     CHECK_FALSE(responders.told.empty());
 }
 
@@ -196,8 +195,8 @@ TEST_CASE("Keys: an install reaches all members, or the report names those witho
         CHECK(report.request == *request);
         CHECK(report.members == 6);
         for (HostId host = 0; host < 6; ++host) {
-            const bool silent = std::find(report.silent.begin(), report.silent.end(),
-                                          sim.name(host)) != report.silent.end();
+            const bool silent =
+                std::ranges::find(report.silent, sim.name(host)) != report.silent.end();
             CHECK(muster::test::order(sim.host(host).keys) == (silent ? "a" : "ak"));
         }
         CHECK(report.error.empty() == report.silent.empty());
@@ -238,7 +237,7 @@ TEST_CASE("Keys: a dead member that is not yet detected is reported as lacking t
     REQUIRE(sim.host(1).key_reports.size() == 1);
     const cluster::KeyReport& report = sim.host(1).key_reports[0];
     CHECK(report.error.find("/6 nodes reported success") == 1);
-    CHECK(std::count(report.silent.begin(), report.silent.end(), "n4") == 1);
+    CHECK(std::ranges::count(report.silent, "n4") == 1);
     CHECK(report.errors == 0);
     // Once its failure is detected, the query does not wait for it.
     sim.run_for(2min);
@@ -247,7 +246,7 @@ TEST_CASE("Keys: a dead member that is not yet detected is reported as lacking t
     REQUIRE(sim.host(1).key_reports.size() == 2);
     const auto& after = sim.host(1).key_reports[1];
     CHECK(after.members == 5);
-    CHECK(std::count(after.silent.begin(), after.silent.end(), "n4") == 0);
+    CHECK(std::ranges::count(after.silent, "n4") == 0);
     CHECK(after.gone.empty());
     // It is still reported after it has been reaped.
     sim.run_for(15min);

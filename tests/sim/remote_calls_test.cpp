@@ -14,9 +14,8 @@ struct Calls {
         sim.start(3);
         sim.run_for(5s);
         sim.watch_features([this](HostId, const FeatureEffects& effects) {
-            started.insert(started.end(), effects.remote_calls.begin(), effects.remote_calls.end());
-            replies.insert(replies.end(), effects.remote_replies.begin(),
-                           effects.remote_replies.end());
+            started.append_range(effects.remote_calls);
+            replies.append_range(effects.remote_replies);
         });
     }
     void call(const Bytes& member, Duration timeout = 30s) {

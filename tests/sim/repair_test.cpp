@@ -41,8 +41,8 @@ void miss_gossip(Sim& sim, HostId host) {
 
 std::size_t deliveries(const Sim& sim, HostId host, BytesView event_name) {
     const auto& events = sim.host(host).user_events;
-    return static_cast<std::size_t>(std::count_if(
-        events.begin(), events.end(), [&](const auto& event) { return event.name == event_name; }));
+    return static_cast<std::size_t>(
+        std::ranges::count_if(events, [&](const auto& event) { return event.name == event_name; }));
 }
 
 swim::RepairCounts repair_counts(const Sim& sim, HostId host) {
@@ -84,7 +84,7 @@ TEST_CASE("Repair: no event takes over 5 s to reach 50 members") {
     sim.start(50);
     sim.set_loss(loss);
     const std::vector<Duration> delays = event_delays(sim, 200, 10s);
-    CHECK(*std::max_element(delays.begin(), delays.end()) / 1ms <= 5000);
+    CHECK(*std::ranges::max_element(delays) / 1ms <= 5000);
 }
 
 TEST_CASE("Repair: an idle cluster sends no repair messages") {

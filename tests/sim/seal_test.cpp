@@ -116,7 +116,7 @@ struct EventLog {
         sim.watch([this](HostId host, const Effects& effects) {
             for (const cluster::IncomingEvent& event : effects.user_events)
                 ++heard[{host, event.payload}];
-            reports.insert(reports.end(), effects.key_reports.begin(), effects.key_reports.end());
+            reports.append_range(effects.key_reports);
         });
     }
 

@@ -242,7 +242,7 @@ TEST_CASE("Snapshot: a disk cloned under a new name announces nothing for the or
 
 bool knows_it_is_a_copy(const Sim& sim, HostId host) {
     const std::vector<Notice>& notices = sim.host(host).notices;
-    return std::any_of(notices.begin(), notices.end(), [](const Notice& notice) {
+    return std::ranges::any_of(notices, [](const Notice& notice) {
         return notice.text.find("this data directory is a copy") != std::string::npos;
     });
 }

@@ -61,11 +61,10 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
             report.broken.emplace_back("the hosts do not agree on the shared settings");
         if (settings.has_gone_back())
             report.broken.emplace_back("a stored setting went back");
-        report.broken.insert(report.broken.end(), recovery_checker.broken().begin(),
-                             recovery_checker.broken().end());
+        report.broken.append_range(recovery_checker.broken());
     }
-    report.broken.insert(report.broken.end(), promises.broken().begin(), promises.broken().end());
-    report.broken.insert(report.broken.end(), leaders.broken().begin(), leaders.broken().end());
+    report.broken.append_range(promises.broken());
+    report.broken.append_range(leaders.broken());
     report.agreement = recovery_checker.agreement();
     report.steps = invariants.steps();
     report.hash = world.transcript().hash();

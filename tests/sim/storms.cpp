@@ -159,7 +159,7 @@ public:
         bool passed = true;
         int status = 0;
         for (pid_t ended = wait(&status); ended > 0; ended = wait(&status)) {
-            const auto position = std::find(processes_.begin(), processes_.end(), ended);
+            const auto position = std::ranges::find(processes_, ended);
             const auto number = static_cast<std::size_t>(position - processes_.begin());
             *position = 0;
             if (status != 0 && passed) {

@@ -75,8 +75,8 @@ private:
 
 inline Hosts but(const Hosts& hosts, HostId one) {
     Hosts rest;
-    std::copy_if(hosts.begin(), hosts.end(), std::back_inserter(rest),
-                 [one](HostId host) { return host != one; });
+    std::ranges::copy_if(hosts, std::back_inserter(rest),
+                         [one](HostId host) { return host != one; });
     return rest;
 }
 

@@ -41,8 +41,7 @@ public:
     SampleCluster& operator=(const SampleCluster&) = delete;
 
     SampleMember& member(BytesView name) {
-        return *std::find_if(members.begin(), members.end(),
-                             [name](const SampleMember& each) { return each.name == name; });
+        return *std::ranges::find(members, name, &SampleMember::name);
     }
     void set_status(BytesView name, cluster::Status status) {
         SampleMember& changed = member(name);

@@ -69,8 +69,7 @@ bool are_all_voters_wiped(const HardState& state, const GossipHints& hints) {
         return member != nullptr && member->tag.candidate && member->tag.id != voter.id &&
                member->tag.cluster == no_cluster;
     };
-    return state.record &&
-           std::all_of(state.record->voters.begin(), state.record->voters.end(), is_wiped);
+    return state.record && std::ranges::all_of(state.record->voters, is_wiped);
 }
 
 void AbsentVoters::on_response(const HardState& state, const GossipHints& hints,

@@ -33,7 +33,7 @@ void append_step(const PatchStep& step, Bytes& patch) {
 Annex::Annex(Bytes bytes) : bytes_(std::move(bytes)), hash_(xxh3_64(bytes_)) {}
 
 AnnexPtr Annex::from_rows(std::vector<Bytes> rows) {
-    std::sort(rows.begin(), rows.end());
+    std::ranges::sort(rows);
     Bytes encoded;
     for (const Bytes& row : rows) {
         MUSTER_ASSERT(!row.empty() && row.size() <= max_row_size);

@@ -170,7 +170,7 @@ AnnexPtr AnnexTransfer::assemble(const Download& download) {
 }
 
 bool AnnexTransfer::blocks_record_after(Key key) const {
-    return std::any_of(downloads_.begin(), downloads_.end(), [key](const auto& each) {
+    return std::ranges::any_of(downloads_, [key](const auto& each) {
         const Record* record = record_in(each.second.cause.body);
         return record != nullptr && record->key > key;
     });

@@ -111,20 +111,20 @@ const MemberHint* GossipHints::find(BytesView name) const {
 }
 
 bool GossipHints::any_candidates() const {
-    return std::any_of(members_.begin(), members_.end(),
-                       [](const auto& each) { return each.second.tag.candidate; });
+    return std::ranges::any_of(members_,
+                               [](const auto& each) { return each.second.tag.candidate; });
 }
 
 bool GossipHints::is_last_candidate(BytesView name) const {
     const MemberHint* known = find(name);
     return known != nullptr && known->tag.candidate &&
-           std::none_of(members_.begin(), members_.end(), [&](const auto& each) {
+           std::ranges::none_of(members_, [&](const auto& each) {
                return each.second.tag.candidate && each.first != name;
            });
 }
 
 const MemberHint* GossipHints::bully_leader() const {
-    const bool all_announce = std::all_of(members_.begin(), members_.end(), [](const auto& each) {
+    const bool all_announce = std::ranges::all_of(members_, [](const auto& each) {
         return !each.second.alive || each.second.view_priority.has_value();
     });
     const auto priority = [all_announce](const MemberHint& member) {

@@ -20,9 +20,9 @@ bool Handover::hold(HolderId holder, BytesView name, TimePoint lease_end) {
         known->second.end = std::max(known->second.end, lease_end);
         return true;
     }
-    if (holders_.size() >= max_holders ||
-        std::any_of(holders_.begin(), holders_.end(),
-                    [name](const auto& each) { return each.second.name == name; })) {
+    if (holders_.size() >= max_holders || std::ranges::any_of(holders_, [name](const auto& each) {
+            return each.second.name == name;
+        })) {
         return false;
     }
     holders_[holder] = {Bytes(name), lease_end};
@@ -40,8 +40,7 @@ void Handover::released(HolderId holder) {
 }
 
 bool Handover::any_active(TimePoint now) const {
-    return std::any_of(holders_.begin(), holders_.end(),
-                       [now](const auto& each) { return now < each.second.end; });
+    return std::ranges::any_of(holders_, [now](const auto& each) { return now < each.second.end; });
 }
 
 bool Handover::holding(HolderId holder, TimePoint now) const {
@@ -50,7 +49,7 @@ bool Handover::holding(HolderId holder, TimePoint now) const {
 }
 
 bool Handover::vanished(BytesView name, TimePoint now) const {
-    return std::any_of(holders_.begin(), holders_.end(), [name, now](const auto& each) {
+    return std::ranges::any_of(holders_, [name, now](const auto& each) {
         return each.second.name == name && now >= each.second.end;
     });
 }

@@ -105,7 +105,7 @@ Result<HardState> decode_state(BytesView bytes) {
 }
 
 bool blank(BytesView slot) {
-    return std::all_of(slot.begin(), slot.end(), [](char each) { return each == '\0'; });
+    return std::ranges::all_of(slot, [](char each) { return each == '\0'; });
 }
 
 }  // namespace
@@ -114,12 +114,12 @@ Bytes encode_slot(const HardState& state, std::uint64_t counter) {
     const Bytes payload = encode_state(state);
     MUSTER_ASSERT(payload_at + payload.size() <= checksum_at);
     Bytes slot(slot_size, '\0');
-    std::copy(magic.begin(), magic.end(), slot.begin());
+    std::ranges::copy(magic, slot.begin());
     if (state.record && state.record->annex)
         slot[magic.size() - 1] = static_cast<char>(annex_slot_version);
     put(counter, counter_at, slot);
     put(static_cast<std::uint32_t>(payload.size()), length_at, slot);
-    std::copy(payload.begin(), payload.end(), slot.begin() + payload_at);
+    std::ranges::copy(payload, slot.begin() + payload_at);
     put(swim::crc32(BytesView(slot).substr(0, checksum_at)), checksum_at, slot);
     return slot;
 }

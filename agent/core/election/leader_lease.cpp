@@ -45,10 +45,9 @@ void LeaderLease::promised_self() {
 void LeaderLease::on_sent(VoterId id, TimePoint now) {
     const auto known = peers_.find(id);
     if (known == peers_.end() && peers_.size() >= max_peers) {
-        peers_.erase(
-            std::min_element(peers_.begin(), peers_.end(), [](const auto& a, const auto& b) {
-                return a.second.last_sent_at < b.second.last_sent_at;
-            }));
+        peers_.erase(std::ranges::min_element(peers_, [](const auto& a, const auto& b) {
+            return a.second.last_sent_at < b.second.last_sent_at;
+        }));
     }
     Peer& peer = known == peers_.end() ? peers_[id] : known->second;
     // A distant peer always has Appends in flight.

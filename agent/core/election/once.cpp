@@ -32,12 +32,12 @@ std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters
     const std::size_t needed = voters / 2 + 1;
     if (walls.size() < needed)
         return 0;
-    std::sort(walls.begin(), walls.end(), std::greater<>());
+    std::ranges::sort(walls, std::greater<>());
     return walls[needed - 1];
 }
 
 std::uint64_t median_wall(std::vector<std::uint64_t> walls) {
-    std::sort(walls.begin(), walls.end(), std::greater<>());
+    std::ranges::sort(walls, std::greater<>());
     return walls.empty() ? 0 : walls[(walls.size() - 1) / 2];
 }
 
@@ -45,10 +45,8 @@ Result<void> add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<On
     std::erase_if(table, [wall](const OnceKey& each) {
         return each.expiry < wall || each.expiry > max_once_expiry;
     });
-    if (std::any_of(table.begin(), table.end(),
-                    [&key](const OnceKey& each) { return each.hash == key.hash; })) {
+    if (std::ranges::contains(table, key.hash, &OnceKey::hash))
         return Error{"this key was already used", ErrorCode::KeyUsed};
-    }
     if (table.size() >= max_once)
         return Error{once_table_full_error};
     table.push_back(key);

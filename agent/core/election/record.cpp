@@ -1,5 +1,6 @@
 #include "agent/core/election/record.h"
 
+#include <algorithm>
 #include <string>
 
 #include "agent/core/election/field_codec.h"
@@ -30,8 +31,7 @@ bool read_tuple(swim::MsgpackReader& reader, std::size_t elements) {
 }
 
 const Voter* find(const std::vector<Voter>& voters, VoterId id) {
-    const auto found = std::find_if(voters.begin(), voters.end(),
-                                    [id](const Voter& each) { return each.id == id; });
+    const auto found = std::ranges::find(voters, id, &Voter::id);
     return found == voters.end() ? nullptr : &*found;
 }
 
@@ -57,18 +57,16 @@ Result<void> validate_voters(const Record& record) {
     if (record.voters.empty() || record.voters.size() > max_voters)
         return Error{"1 to 9 voters are needed"};
     for (const Voter& voter : record.voters) {
-        const auto same = std::count_if(
-            record.voters.begin(), record.voters.end(),
-            [&](const Voter& other) { return other.id == voter.id || other.name == voter.name; });
+        const auto same = std::ranges::count_if(record.voters, [&](const Voter& other) {
+            return other.id == voter.id || other.name == voter.name;
+        });
         if (same != 1)
             return Error{"a voter is listed twice"};
         if (voter.id == no_voter || voter.name.empty() || voter.name.size() > max_name)
             return Error{"a voter has an invalid name or id"};
     }
-    if (std::all_of(record.voters.begin(), record.voters.end(),
-                    [](const Voter& each) { return each.priority == 0; })) {
+    if (std::ranges::all_of(record.voters, [](const Voter& each) { return each.priority == 0; }))
         return Error{"no voter can lead: all have priority 0"};
-    }
     return {};
 }
 
@@ -101,8 +99,7 @@ const Voter* Record::voter(VoterId id) const {
 }
 
 const Voter* Record::voter_named(BytesView name) const {
-    const auto found = std::find_if(voters.begin(), voters.end(),
-                                    [name](const Voter& each) { return each.name == name; });
+    const auto found = std::ranges::find(voters, name, &Voter::name);
     return found == voters.end() ? nullptr : &*found;
 }
 

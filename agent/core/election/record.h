@@ -93,8 +93,7 @@ struct Record {
 // Returns true if more than half of `set` satisfy `has(id)`.
 template <class Has>
 bool more_than_half(const std::vector<Voter>& set, Has has) {
-    const auto agreed =
-        std::count_if(set.begin(), set.end(), [&](const Voter& each) { return has(each.id); });
+    const auto agreed = std::ranges::count_if(set, [&](const Voter& each) { return has(each.id); });
     return 2 * static_cast<std::size_t>(agreed) > set.size();
 }
 

@@ -57,12 +57,11 @@ std::optional<VoterId> find_successor(TimePoint now, const LeaderContext& contex
 // Returns a ready spare, preferably from a zone that has no other voter.
 std::optional<Voter> pick_spare(TimePoint now, const LeaderContext& context, VoterId leaving) {
     const std::vector<Voter> candidates = ready_spares(now, context);
-    const auto fresh = std::find_if(candidates.begin(), candidates.end(), [&](const Voter& spare) {
-        return std::none_of(context.record.voters.begin(), context.record.voters.end(),
-                            [&](const Voter& voter) {
-                                return voter.id != leaving &&
-                                       zone_of(context, voter.name) == zone_of(context, spare.name);
-                            });
+    const auto fresh = std::ranges::find_if(candidates, [&](const Voter& spare) {
+        return std::ranges::none_of(context.record.voters, [&](const Voter& voter) {
+            return voter.id != leaving &&
+                   zone_of(context, voter.name) == zone_of(context, spare.name);
+        });
     });
     if (fresh != candidates.end())
         return *fresh;

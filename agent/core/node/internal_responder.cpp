@@ -29,8 +29,7 @@ std::vector<PendingResponses::Entry> PendingResponses::take_due(TimePoint now) {
                                            [now](const Entry& each) { return each.at > now; });
     std::vector<Entry> taken(std::make_move_iterator(due), std::make_move_iterator(waiting_.end()));
     waiting_.erase(due, waiting_.end());
-    std::stable_sort(taken.begin(), taken.end(),
-                     [](const Entry& a, const Entry& b) { return a.at < b.at; });
+    std::ranges::stable_sort(taken, {}, &Entry::at);
     return taken;
 }
 

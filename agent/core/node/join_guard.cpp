@@ -30,14 +30,13 @@ Bytes reaped_entry(BytesView name, const Endpoint& address) {
 
 bool has_entry_at(const std::vector<Bytes>& reaped, const Endpoint& address) {
     const Bytes suffix = reaped_entry("", address);
-    return std::any_of(reaped.begin(), reaped.end(),
-                       [&](const Bytes& entry) { return entry.ends_with(suffix); });
+    return std::ranges::any_of(reaped, [&](const Bytes& entry) { return entry.ends_with(suffix); });
 }
 
 // Another cluster may get the address of a seed, but it rarely gets them all or has no others.
 bool are_rebuilt_seeds(const RemoteMembers& members, std::span<const Endpoint> seeds) {
-    const auto count = std::count_if(members.live.begin(), members.live.end(),
-                                     [&](const auto& each) { return is_in(each.second, seeds); });
+    const auto count = std::ranges::count_if(
+        members.live, [&](const auto& each) { return is_in(each.second, seeds); });
     return count >= 2 && count == std::min(std::ssize(members.live), std::ssize(seeds));
 }
 
@@ -51,8 +50,8 @@ JoinGuard::JoinGuard(const NodeConfig& config, const cluster::Cluster& cluster)
     reached_ = swim::read_string_list(in);
     const std::vector<Bytes>& sources = config.seed_sources;
     has_new_seeds_ = !in.failed() && !sources.empty() &&
-                     std::none_of(sources.begin(), sources.end(),
-                                  [this](const Bytes& each) { return is_in(each, old_sources_); });
+                     std::ranges::none_of(
+                         sources, [this](const Bytes& each) { return is_in(each, old_sources_); });
     reaped_ = swim::read_string_list(in);  // 0.3.0 stored only the first two lists
 }
 
@@ -92,7 +91,7 @@ bool JoinGuard::has_known(BytesView name, const Endpoint& address) const {
 
 bool JoinGuard::has_member_at(const Endpoint& address) const {
     const cluster::Members::Table& members = cluster_.members().table();
-    return std::any_of(members.begin(), members.end(), [&](const auto& member) {
+    return std::ranges::any_of(members, [&](const auto& member) {
         return member.second.endpoint.plain() == address.plain();
     });
 }
@@ -109,10 +108,10 @@ JoinGuard::Verdict JoinGuard::check_seed(const RemoteMembers& members, bool is_a
     const bool knows_this_node = members.lists_self && (members.own_address.is_unspecified() ||
                                                         has_known(self, members.own_address));
     if (is_alone || members.live.size() <= 1 || knows_this_node ||
-        std::all_of(members.live.begin(), members.live.end(), is_known)) {
+        std::ranges::all_of(members.live, is_known)) {
         return Verdict::Join;
     }
-    if (std::any_of(members.live.begin(), members.live.end(), is_known))
+    if (std::ranges::any_of(members.live, is_known))
         return Verdict::Reconnect;
     if (!config_.has_credentials || has_new_seeds_)
         return Verdict::Decline;
@@ -126,7 +125,7 @@ bool JoinGuard::admits(TimePoint now, const swim::PushPullMessage& request,
                node.name != config_.swim.name && knows(node.name);
     };
     if (is_invited() || reached_.empty() || cluster_.members().expected() <= 1 ||
-        std::any_of(request.nodes.begin(), request.nodes.end(), is_live_member)) {
+        std::ranges::any_of(request.nodes, is_live_member)) {
         return true;
     }
     const RemoteMembers peers(request, config_.swim.name);
@@ -142,17 +141,15 @@ bool JoinGuard::admits(TimePoint now, const swim::PushPullMessage& request,
     };
     // Only musterd reconnects to a member that it has reaped, and therefore no longer lists.
     const bool may_reconnect =
-        !peers.is_join &&
-        std::any_of(request.nodes.begin(), request.nodes.end(), [](const auto& node) {
+        !peers.is_join && std::ranges::any_of(request.nodes, [](const auto& node) {
             return cluster::has_muster_tag(cluster::decode_tags(node.meta));
         });
     const bool is_newcomer = !peers.lists_self && !may_reconnect;
-    if (peers.live.empty() || is_newcomer ||
-        std::any_of(peers.live.begin(), peers.live.end(), is_no_stranger) ||
-        std::any_of(peers.gone.begin(), peers.gone.end(), is_seed)) {
+    if (peers.live.empty() || is_newcomer || std::ranges::any_of(peers.live, is_no_stranger) ||
+        std::ranges::any_of(peers.gone, is_seed)) {
         return true;
     }
-    former_members_.assign(peers.live.begin(), peers.live.end());
+    former_members_.assign_range(peers.live);
     former_members_.resize(std::min(former_members_.size(), max_guard_entries));
     former_until_ = now + former_member_time;
     return false;
@@ -160,16 +157,14 @@ bool JoinGuard::admits(TimePoint now, const swim::PushPullMessage& request,
 
 bool JoinGuard::is_former_member(TimePoint now, const Endpoint& address) const {
     const auto is_there = [&](const auto& each) { return each.second == address.plain(); };
-    return now < former_until_ &&
-           std::any_of(former_members_.begin(), former_members_.end(), is_there) &&
+    return now < former_until_ && std::ranges::any_of(former_members_, is_there) &&
            !has_member_at(address);
 }
 
 bool JoinGuard::is_former_member(TimePoint now, BytesView name) const {
     return now < former_until_ && !knows(name) &&
-           std::any_of(
-               former_members_.begin(), former_members_.end(),
-               [&](const auto& each) { return each.first == name; });
+           std::ranges::any_of(
+               former_members_, [&](const auto& each) { return each.first == name; });
 }
 
 }  // namespace muster

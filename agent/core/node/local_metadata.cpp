@@ -105,8 +105,8 @@ bool LocalMetadata::set_drain(TimePoint now, RequestId request, std::optional<Ti
 }
 
 bool LocalMetadata::on_broadcast_finished(std::uint64_t ticket, Effects& effects) {
-    const auto update = std::find_if(updates_.begin(), updates_.end(),
-                                     [&](const auto& each) { return each.ticket == ticket; });
+    const auto update =
+        std::ranges::find_if(updates_, [&](const auto& each) { return each.ticket == ticket; });
     if (update == updates_.end())
         return false;
     effects.done.push_back({update->request, 0, {}, {}});

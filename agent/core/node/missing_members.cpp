@@ -17,7 +17,7 @@ void MissingMembers::observe(TimePoint now, const std::vector<MemberEvent>& even
     constexpr std::size_t max_arrivals = 64;
     const auto is_join = [](const MemberEvent& each) { return each.kind == Kind::Join; };
     // Members that appear together are no new hosts, but a cluster that this node has just found.
-    const bool has_one_join = std::count_if(events.begin(), events.end(), is_join) == 1;
+    const bool has_one_join = std::ranges::count_if(events, is_join) == 1;
     for (const MemberEvent& event : events) {
         if (event.kind == Kind::Suspect) {
             suspected_at_[event.name] = now;
@@ -33,7 +33,7 @@ void MissingMembers::observe(TimePoint now, const std::vector<MemberEvent>& even
 }
 
 void MissingMembers::match_replacement(const Bytes& failed, TimePoint silent_since) {
-    const auto arrival = std::find_if(arrivals_.begin(), arrivals_.end(), [&](const auto& each) {
+    const auto arrival = std::ranges::find_if(arrivals_, [&](const auto& each) {
         return each.first > silent_since && each.second != failed &&
                each.second != swim_.self().name;
     });

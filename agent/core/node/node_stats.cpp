@@ -20,8 +20,8 @@ NodeStats membership_stats(TimePoint now, const swim::Swim& swim, const cluster:
     stats.failed = members.count_reported(cluster::Status::Failed);
     // A held-out member is already counted as failed, so it does not count as a suspect.
     const auto& suspects = swim.table().suspects();
-    stats.suspect = static_cast<std::size_t>(
-        std::count_if(suspects.begin(), suspects.end(), [&](const swim::Member* suspect) {
+    stats.suspect =
+        static_cast<std::size_t>(std::ranges::count_if(suspects, [&](const swim::Member* suspect) {
             const cluster::Member* member = members.find(suspect->name);
             return member != nullptr && !member->held;
         }));
@@ -74,8 +74,8 @@ ProbePaths count_probe_paths(TimePoint now, const swim::Swim& swim) {
         if (last == acks.streamed() && (!acks.direct() || *last - *acks.direct() >= direct_gap))
             ++paths.streamed;
     }
-    std::sort(paths.cut.begin(), paths.cut.end());
-    std::sort(paths.slow.begin(), paths.slow.end());
+    std::ranges::sort(paths.cut);
+    std::ranges::sort(paths.slow);
     return paths;
 }
 
@@ -90,7 +90,7 @@ std::vector<Bytes> find_unconfirmed_members(const swim::MemberTable& table) {
             names.push_back(member->name);
         }
     }
-    std::sort(names.begin(), names.end());
+    std::ranges::sort(names);
     return names;
 }
 

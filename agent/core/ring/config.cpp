@@ -101,7 +101,7 @@ public:
 bool RingConfig::matches_filter(const cluster::Tags& member) const {
     if (!service.empty() && !cluster::offers_service(member, service))
         return false;
-    return std::all_of(filter.begin(), filter.end(), [&member](const auto& required) {
+    return std::ranges::all_of(filter, [&member](const auto& required) {
         return cluster::tag_value(member, required.first) == required.second;
     });
 }

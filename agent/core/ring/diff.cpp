@@ -54,7 +54,7 @@ public:
 
     Difference finish() && {
         merge_duplicates();
-        std::sort(result_.moves.begin(), result_.moves.end(), [](const Move& a, const Move& b) {
+        std::ranges::sort(result_.moves, [](const Move& a, const Move& b) {
             return std::tie(b.share, a.from, a.to) < std::tie(a.share, b.from, b.to);
         });
         return std::move(result_);
@@ -63,7 +63,7 @@ public:
 private:
     void merge_duplicates() {
         std::vector<Move>& moves = result_.moves;
-        std::sort(moves.begin(), moves.end(), [](const Move& a, const Move& b) {
+        std::ranges::sort(moves, [](const Move& a, const Move& b) {
             return std::tie(a.from, a.to) < std::tie(b.from, b.to);
         });
         std::size_t kept = 0;

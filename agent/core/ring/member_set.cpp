@@ -19,8 +19,8 @@ void normalize(std::vector<Member>& members) {
     std::erase_if(members, [](const Member& member) {
         return member.name.size() > max_text_size || member.zone.size() > max_text_size;
     });
-    if (!std::is_sorted(members.begin(), members.end(), by_name))
-        std::stable_sort(members.begin(), members.end(), by_name);
+    if (!std::ranges::is_sorted(members, by_name))
+        std::ranges::stable_sort(members, by_name);
     std::size_t kept = 0;
     for (std::size_t i = 0; i < members.size(); ++i) {
         if (i + 1 < members.size() && members[i + 1].name == members[i].name)
@@ -84,8 +84,8 @@ MemberSet::MemberSet(Placement placement, std::vector<Member> members)
 }
 
 std::uint32_t MemberSet::find(BytesView name) const {
-    const auto at = std::lower_bound(
-        members_.begin(), members_.end(), name,
+    const auto at = std::ranges::lower_bound(
+        members_, name,
         [](const Member& member, BytesView target) { return member.name < target; });
     return at != members_.end() && at->name == name
                ? static_cast<std::uint32_t>(at - members_.begin())

@@ -66,7 +66,7 @@ PointDelta compare(const MemberSet& before, const MemberSet& after) {
         }
     }
     for (Packed* list : {&delta.removed, &delta.added}) {
-        std::sort(list->begin(), list->end());
+        std::ranges::sort(*list);
         list->push_back(no_point);
     }
     return delta;
@@ -161,7 +161,7 @@ std::size_t Points::memory() const {
 }
 
 void Points::check() const {
-    MUSTER_ASSERT(std::is_sorted(points_.begin(), points_.end()));
+    MUSTER_ASSERT(std::ranges::is_sorted(points_));
     Points rebuilt;
     rebuilt.points_ = points_;
     rebuilt.build_index();

@@ -58,7 +58,7 @@ std::vector<std::uint32_t> rendezvous_order(const MemberSet& set, std::uint64_t 
             scored.emplace_back(~score_of(member), rank);
         ++rank;
     }
-    std::sort(scored.begin(), scored.end());
+    std::ranges::sort(scored);
     std::vector<std::uint32_t> ranks;
     ranks.reserve(scored.size());
     for (const auto& [score, scored_rank] : scored)

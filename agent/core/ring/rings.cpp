@@ -67,9 +67,8 @@ TimePoint Rings::next_deadline() const {
 }
 
 const Tracker* Rings::find(BytesView name) const {
-    const auto found =
-        std::find_if(trackers_.begin(), trackers_.end(),
-                     [name](const Tracker& tracker) { return tracker.config().name == name; });
+    const auto found = std::ranges::find_if(
+        trackers_, [name](const Tracker& tracker) { return tracker.config().name == name; });
     return found == trackers_.end() ? nullptr : &*found;
 }
 

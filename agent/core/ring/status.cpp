@@ -143,7 +143,7 @@ Agreement AgreementCount::finish(std::uint64_t local_fingerprint) const {
         }
         agreement.differ.push_back(std::move(differing));
     }
-    agreement.silent.assign(waiting_.begin(), waiting_.end());
+    agreement.silent.assign_range(waiting_);
     return agreement;
 }
 

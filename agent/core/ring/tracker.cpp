@@ -86,11 +86,11 @@ bool Tracker::keeps_owning(const Member& used) const {
 
 bool Tracker::has_unheld_owner() const {
     const std::vector<Member>& used = in_use_->members();
-    return std::any_of(used.begin(), used.end(),
-                       [this](const Member& each) {
-                           return keeps_owning(each) && !held_.contains(each.name);
-                       }) ||
-           std::any_of(differences_.begin(), differences_.end(), [this](const auto& each) {
+    return std::ranges::any_of(used,
+                               [this](const Member& each) {
+                                   return keeps_owning(each) && !held_.contains(each.name);
+                               }) ||
+           std::ranges::any_of(differences_, [this](const auto& each) {
                return is_owner(each.second) && !held_.contains(each.first);
            });
 }
@@ -102,10 +102,9 @@ void Tracker::protect_last_owners(TimePoint now) {
         for (const auto& [name, member] : held_)
             set_eligible(now, name, needs_held ? std::optional(member) : std::nullopt);
     const std::vector<Member>& used = in_use_->members();
-    lacks_owner_ = std::none_of(used.begin(), used.end(),
-                                [this](const Member& each) { return keeps_owning(each); }) &&
-                   std::any_of(differences_.begin(), differences_.end(),
-                               [](const auto& each) { return is_owner(each.second); });
+    lacks_owner_ =
+        std::ranges::none_of(used, [this](const Member& each) { return keeps_owning(each); }) &&
+        std::ranges::any_of(differences_, [](const auto& each) { return is_owner(each.second); });
 }
 
 // ---- Timing ----

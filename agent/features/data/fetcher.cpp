@@ -73,8 +73,8 @@ std::optional<Fetch> Fetcher::next(TimePoint now) {
     if (now < next_deadline())
         return std::nullopt;
     const std::vector<const SectionId*> due = collect_due(now);
-    const bool for_absent_owner = std::any_of(
-        due.begin(), due.end(), [this](const SectionId* id) { return is_owner_absent(*id); });
+    const bool for_absent_owner =
+        std::ranges::any_of(due, [this](const SectionId* id) { return is_owner_absent(*id); });
     const Bytes* relay = due.empty() ? nullptr : choose_relay(now, for_absent_owner);
     std::vector<SectionId> batch;
     for (const SectionId* id : due) {
@@ -106,11 +106,10 @@ std::vector<const SectionId*> Fetcher::collect_due(TimePoint now) {
         else if (!in_flight_.contains(id))
             ranked.emplace_back(wanted.due + penalty, &id);
     }
-    std::stable_sort(ranked.begin(), ranked.end(),
-                     [](const auto& a, const auto& b) { return a.first < b.first; });
+    std::ranges::stable_sort(ranked,
+                             [](const auto& a, const auto& b) { return a.first < b.first; });
     std::vector<const SectionId*> due(ranked.size());
-    std::transform(ranked.begin(), ranked.end(), due.begin(),
-                   [](const auto& each) { return each.second; });
+    std::ranges::transform(ranked, due.begin(), [](const auto& each) { return each.second; });
     return due;
 }
 
@@ -160,7 +159,7 @@ Fetch Fetcher::start(TimePoint now, const Bytes& peer, std::vector<SectionId> se
     const Peer& target = peers_.at(peer);
     ++running_;
     is_asking_slow_peer_ = is_asking_slow_peer_ || target.is_slow();
-    in_flight_.insert(sections.begin(), sections.end());
+    in_flight_.insert_range(sections);
     wake_ = now;  // more may be due
     return {peer, std::move(sections), now, target.timeout};
 }

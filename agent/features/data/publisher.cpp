@@ -35,7 +35,7 @@ Bytes Publisher::prepare(const Values& values) const {
 
 bool Publisher::only_deletes(const Values& values) const {
     const Values current = values_or_none(stored_).values;
-    return std::includes(current.begin(), current.end(), values.begin(), values.end());
+    return std::ranges::includes(current, values);
 }
 
 void Publisher::set_values(Bytes section) {
@@ -67,8 +67,8 @@ Body Publisher::find(Hash hash) const {
         return services_;
     if (hash == tag_.values)
         return values_;
-    const auto found = std::find_if(replaced_.begin(), replaced_.end(),
-                                    [hash](const auto& each) { return each.first == hash; });
+    const auto found =
+        std::ranges::find_if(replaced_, [hash](const auto& each) { return each.first == hash; });
     return found == replaced_.end() ? nullptr : found->second;
 }
 

@@ -7,8 +7,7 @@
 namespace muster::diagnostics {
 
 void DecryptFailures::record_failure(TimePoint now, const Endpoint& from) {
-    const auto found = std::find_if(senders_.begin(), senders_.end(),
-                                    [&](const Sender& sender) { return sender.from == from; });
+    const auto found = std::ranges::find(senders_, from, &Sender::from);
     if (found != senders_.end()) {
         // Restart the count if the entry has expired.
         found->packets = now - found->last > decrypt_failure_ttl ? 1 : found->packets + 1;
@@ -19,9 +18,7 @@ void DecryptFailures::record_failure(TimePoint now, const Endpoint& from) {
         senders_.push_back({from, 1, now});
         return;
     }
-    *std::min_element(senders_.begin(), senders_.end(), [](const Sender& a, const Sender& b) {
-        return a.last < b.last;
-    }) = {from, 1, now};
+    *std::ranges::min_element(senders_, {}, &Sender::last) = {from, 1, now};
 }
 
 void DecryptFailures::record_success(const Endpoint& from) {
@@ -34,9 +31,9 @@ std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePo
     for (const DecryptFailures::Sender& sender : failures.senders()) {
         if (now - sender.last > decrypt_failure_ttl)
             continue;
-        const auto member = std::find_if(
-            members.begin(), members.end(),
-            [&](const MemberView& view) { return view.endpoint.plain() == sender.from.plain(); });
+        const auto member = std::ranges::find_if(members, [&](const MemberView& view) {
+            return view.endpoint.plain() == sender.from.plain();
+        });
         const bool is_member = member != members.end();
         // The port of a connection does not identify the member.
         const auto has_joined_since = [&](const MemberView& view) {
@@ -45,14 +42,12 @@ std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePo
                         : !view.self && view.endpoint.plain().same_host(sender.from.plain())) &&
                    view.status == cluster::Status::Alive && view.since > sender.last;
         };
-        if (std::any_of(members.begin(), members.end(), has_joined_since))
+        if (std::ranges::any_of(members, has_joined_since))
             continue;
         const std::string name = is_member ? " (" + events::quote_name(member->name) + ")" : "";
         const std::string description = sender.from.ip_text() + name;
         // A host's connections come from other ports than its datagrams.
-        const auto same = std::find_if(all.begin(), all.end(), [&](const RecentSender& each) {
-            return each.description == description;
-        });
+        const auto same = std::ranges::find(all, description, &RecentSender::description);
         if (same != all.end())
             same->packets += sender.packets;
         else

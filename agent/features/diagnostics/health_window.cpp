@@ -47,18 +47,14 @@ bool HealthWindow::Conflict::is_resolved(const std::optional<Endpoint>& address,
 }
 
 void HealthWindow::record_conflict(TimePoint now, const NameConflict& conflict) {
-    const auto same = std::find_if(conflicts_.begin(), conflicts_.end(), [&](const Conflict& each) {
-        return each.claim.name == conflict.name;
-    });
+    const auto same = std::ranges::find_if(
+        conflicts_, [&](const Conflict& each) { return each.claim.name == conflict.name; });
     if (same != conflicts_.end()) {
         *same = {now, conflict};
         return;
     }
-    if (conflicts_.size() >= max_conflicts) {
-        conflicts_.erase(
-            std::min_element(conflicts_.begin(), conflicts_.end(),
-                             [](const Conflict& a, const Conflict& b) { return a.at < b.at; }));
-    }
+    if (conflicts_.size() >= max_conflicts)
+        conflicts_.erase(std::ranges::min_element(conflicts_, {}, &Conflict::at));
     conflicts_.push_back({now, conflict});
 }
 
@@ -98,8 +94,8 @@ std::optional<HealthWindow::ClockStep> HealthWindow::clock_step(TimePoint now) c
 
 std::vector<HealthWindow::Conflict> HealthWindow::conflicts(TimePoint now) const {
     std::vector<Conflict> recent;
-    std::copy_if(conflicts_.begin(), conflicts_.end(), std::back_inserter(recent),
-                 [&](const Conflict& each) { return now - each.at <= conflict_ttl; });
+    std::ranges::copy_if(conflicts_, std::back_inserter(recent),
+                         [&](const Conflict& each) { return now - each.at <= conflict_ttl; });
     return recent;
 }
 

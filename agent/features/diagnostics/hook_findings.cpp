@@ -133,7 +133,7 @@ bool awaits_elected_leader(const hooks::Spec& spec) {
                (filter.find("leader") != std::string::npos || filter.starts_with("quorum"));
     };
     return !spec.on.contains(history::Kind::UnfencedLeader, {}) &&
-           std::any_of(filters.begin(), filters.end(), is_leader_filter);
+           std::ranges::any_of(filters, is_leader_filter);
 }
 
 bool awaits_only_unfenced_leader(const hooks::Spec& spec) {

@@ -6,7 +6,7 @@ namespace muster::diagnostics {
 
 void LoopLag::record(TimePoint now, TimePoint due) {
     const Duration late = due < now ? now - due : Duration{};
-    const auto bucket = std::lower_bound(bounds.begin(), bounds.end(), late) - bounds.begin();
+    const auto bucket = std::ranges::lower_bound(bounds, late) - bounds.begin();
     ++counts_[static_cast<std::size_t>(bucket)];
     ++turns_;
     sum_ += late;

@@ -9,8 +9,7 @@ void EventBus::subscribe(Subscriber& subscriber) {
 }
 
 void EventBus::unsubscribe(Subscriber& subscriber) {
-    std::replace(subscribers_.begin(), subscribers_.end(), &subscriber,
-                 static_cast<Subscriber*>(nullptr));
+    std::ranges::replace(subscribers_, &subscriber, static_cast<Subscriber*>(nullptr));
     if (publish_depth_ == 0)
         std::erase(subscribers_, nullptr);
 }
@@ -38,20 +37,19 @@ void EventBus::publish_view(std::uint64_t index) {
 }
 
 bool EventBus::wants_ring_changes() const {
-    return std::any_of(subscribers_.begin(), subscribers_.end(), [](const Subscriber* subscriber) {
+    return std::ranges::any_of(subscribers_, [](const Subscriber* subscriber) {
         return subscriber != nullptr && subscriber->wants_ring_changes();
     });
 }
 
 bool EventBus::may_answer(BytesView query) const {
-    return std::any_of(subscribers_.begin(), subscribers_.end(),
-                       [query](const Subscriber* subscriber) {
-                           return subscriber != nullptr && subscriber->may_answer(query);
-                       });
+    return std::ranges::any_of(subscribers_, [query](const Subscriber* subscriber) {
+        return subscriber != nullptr && subscriber->may_answer(query);
+    });
 }
 
 bool EventBus::awaits(const history::Change& change) const {
-    return std::any_of(subscribers_.begin(), subscribers_.end(), [&](const Subscriber* subscriber) {
+    return std::ranges::any_of(subscribers_, [&](const Subscriber* subscriber) {
         return subscriber != nullptr && subscriber->awaits(change);
     });
 }

@@ -70,7 +70,7 @@ std::string with_reason(const std::string& text, const std::string& why) {
 }  // namespace
 
 std::string quote_name(BytesView name) {
-    if (!name.empty() && std::all_of(name.begin(), name.end(), is_plain))
+    if (!name.empty() && std::ranges::all_of(name, is_plain))
         return std::string(name);
     return "'" + std::string(name) + "'";
 }

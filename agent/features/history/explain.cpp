@@ -485,9 +485,9 @@ std::optional<Explanation> explain(BytesView member, std::span<const Change> cha
 }
 
 std::size_t count_recoveries(std::span<const Change> changes, std::int64_t after_ns) {
-    return static_cast<std::size_t>(std::count_if(
-        changes.begin(), changes.end(),
-        [&](const Change& change) { return is_recovery(change) && change.wall_ns >= after_ns; }));
+    return static_cast<std::size_t>(std::ranges::count_if(changes, [&](const Change& change) {
+        return is_recovery(change) && change.wall_ns >= after_ns;
+    }));
 }
 
 std::string timestamp_text(std::int64_t wall_ns) {

@@ -50,7 +50,7 @@ std::vector<Change> InstanceTagTracker::update(const services::Host& host) {
     now.instances.reserve(instances.size());
     for (const services::Instance& instance : instances)
         now.instances.push_back(hash_of(instance.name));
-    std::sort(now.instances.begin(), now.instances.end());
+    std::ranges::sort(now.instances);
     const auto before = seen_.extract(Bytes(host.name));
     std::vector<Change> changes;
     for (const services::Instance& instance : instances) {
@@ -58,7 +58,7 @@ std::vector<Change> InstanceTagTracker::update(const services::Host& host) {
             break;
         const Seen& old = before.mapped();
         const cluster::InstanceName& name = instance.name;
-        if (!std::binary_search(old.instances.begin(), old.instances.end(), hash_of(name)))
+        if (!std::ranges::binary_search(old.instances, hash_of(name)))
             continue;
         std::string text = tag_change_text(instance_tags_in(old.section, name),
                                            instance_tags_in(now.section, name));

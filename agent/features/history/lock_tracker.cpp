@@ -91,8 +91,8 @@ std::vector<LockEvent> LockTracker::expire(TimePoint now) {
 }
 
 std::size_t LockTracker::held() const {
-    return static_cast<std::size_t>(std::count_if(
-        entries_.begin(), entries_.end(), [](const auto& each) { return !each.second.ended; }));
+    return static_cast<std::size_t>(
+        std::ranges::count_if(entries_, [](const auto& each) { return !each.second.ended; }));
 }
 
 }  // namespace muster::history

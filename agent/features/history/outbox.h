@@ -33,8 +33,7 @@ struct HookRoute {
 using HookRoutes = std::vector<HookRoute>;
 
 inline bool has_route(const HookRoutes& routes, std::string_view hook) {
-    return std::any_of(routes.begin(), routes.end(),
-                       [&](const HookRoute& route) { return route.hook == hook; });
+    return std::ranges::contains(routes, hook, &HookRoute::hook);
 }
 
 struct Delivery {

@@ -83,7 +83,7 @@ std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector
             return overtakes(*newer, *each) &&
                    (is_at_letter_address(*newer) || !is_at_letter_address(*each));
         };
-        if (hook.matches(*each) && std::none_of(kept.begin(), kept.end(), replaces))
+        if (hook.matches(*each) && std::ranges::none_of(kept, replaces))
             kept.push_back(each);
         if (each->kind == Kind::Start)  // the leadership of an earlier run is over
             break;

@@ -34,8 +34,8 @@ std::vector<Instance> instances_in(BytesView member, MemberState state, const En
 }
 
 const Instance* find_named(const std::vector<Instance>& all, const Instance& wanted) {
-    const auto found = std::partition_point(
-        all.begin(), all.end(), [&](const Instance& each) { return each.name < wanted.name; });
+    const auto found = std::ranges::partition_point(
+        all, [&](const Instance& each) { return each.name < wanted.name; });
     return found != all.end() && found->name == wanted.name ? &*found : nullptr;
 }
 

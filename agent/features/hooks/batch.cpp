@@ -64,8 +64,8 @@ std::vector<BatchedCall> coalesce_like_serf(const std::vector<BatchItem>& items,
     std::vector<BatchedCall> calls;
     for (auto& [name, own] : by_member) {
         const history::Kind first_kind = own.front().kind;
-        const bool kind_changed = std::any_of(
-            own.begin(), own.end(), [&](const BatchItem& item) { return item.kind != first_kind; });
+        const bool kind_changed = std::ranges::any_of(
+            own, [&](const BatchItem& item) { return item.kind != first_kind; });
         const history::Kind kind = keep_net_change(own, skipped);
         const BatchItem& last = own.back();
         const auto previous = last_delivered.find(name);
@@ -81,12 +81,10 @@ std::vector<BatchedCall> coalesce_like_serf(const std::vector<BatchItem>& items,
         else
             last_delivered[name] = {kind, last.details};
         BatchedCall& call = call_for(calls, kind, last.attempts, 0, items.size());
-        call.items.insert(call.items.end(), own.begin(), own.end());
+        call.items.append_range(own);
     }
-    for (BatchedCall& call : calls) {
-        std::sort(call.items.begin(), call.items.end(),
-                  [](const BatchItem& a, const BatchItem& b) { return a.seq < b.seq; });
-    }
+    for (BatchedCall& call : calls)
+        std::ranges::sort(call.items, {}, &BatchItem::seq);
     return calls;
 }
 

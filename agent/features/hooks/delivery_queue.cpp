@@ -48,7 +48,7 @@ void index_merged(DeliveryQueue::Group& group) {
         for (const BatchItem& item : items)
             group.seqs.push_back(item.seq);
     }
-    std::sort(group.seqs.begin(), group.seqs.end());
+    std::ranges::sort(group.seqs);
 }
 
 }  // namespace
@@ -195,7 +195,7 @@ void DeliveryQueue::flush_batch(TimePoint now, std::vector<std::uint64_t>& skipp
             if (spec_->serf)
                 group.merged[item.name].push_back(item);
         }
-        std::sort(group.subjects.begin(), group.subjects.end());
+        std::ranges::sort(group.subjects);
         group.subjects.erase(std::unique(group.subjects.begin(), group.subjects.end()),
                              group.subjects.end());
         enqueue(std::move(group));
@@ -209,7 +209,7 @@ bool DeliveryQueue::has_event_before(const Bytes& member, std::uint64_t seq) con
     };
     if (const auto starts = by_subject_.find(subject_of(history::Kind::Start, {}));
         starts != by_subject_.end() && gets_start_as_joins(*spec_) &&
-        std::any_of(starts->second.begin(), starts->second.end(), is_earlier_start)) {
+        std::ranges::any_of(starts->second, is_earlier_start)) {
         return true;
     }
     const auto queue = by_subject_.find(subject_of(history::Kind::MemberJoin, member));
@@ -245,9 +245,9 @@ bool DeliveryQueue::delays_leader_change() const {
 
 bool DeliveryQueue::has_kind(const Bytes& subject, history::Kind kind) const {
     const auto queue = by_subject_.find(subject);
-    return queue != by_subject_.end() &&
-           std::any_of(queue->second.begin(), queue->second.end(),
-                       [&](GroupId id) { return groups_.at(id).kind == kind; });
+    return queue != by_subject_.end() && std::ranges::any_of(queue->second, [&](GroupId id) {
+               return groups_.at(id).kind == kind;
+           });
 }
 
 std::optional<DeliveryQueue::GroupId> DeliveryQueue::next_for_demotion() const {
@@ -301,7 +301,7 @@ void DeliveryQueue::enqueue(Group group) {
         auto position = queue.end();
         // A replayed delivery goes after the running group but before newer ones.
         if (group.is_replay) {
-            position = std::find_if(queue.begin(), queue.end(), [&](GroupId other) {
+            position = std::ranges::find_if(queue, [&](GroupId other) {
                 return !groups_.at(other).running && groups_.at(other).seqs.back() > id;
             });
         }
@@ -343,8 +343,9 @@ void DeliveryQueue::advance(GroupId id, Group& group, TimePoint due) {
 }
 
 bool DeliveryQueue::is_first(const Group& group, GroupId id) const {
-    return std::all_of(group.subjects.begin(), group.subjects.end(),
-                       [&](const Bytes& subject) { return by_subject_.at(subject).front() == id; });
+    return std::ranges::all_of(group.subjects, [&](const Bytes& subject) {
+        return by_subject_.at(subject).front() == id;
+    });
 }
 
 // Re-keying with TimePoint::min() sorts due groups first, by sequence number.
@@ -427,8 +428,7 @@ void DeliveryQueue::schedule_fronts(const std::vector<Bytes>& subjects) {
 bool DeliveryQueue::drop(std::uint64_t seq) {
     if (replays_.erase(seq) > 0)
         return true;
-    const auto batched = std::find_if(batch_.begin(), batch_.end(),
-                                      [&](const BatchItem& item) { return item.seq == seq; });
+    const auto batched = std::ranges::find(batch_, seq, &BatchItem::seq);
     if (batched != batch_.end()) {
         batch_last_seq_.erase(batched->name);
         batch_.erase(batched);
@@ -436,7 +436,7 @@ bool DeliveryQueue::drop(std::uint64_t seq) {
         return true;
     }
     for (auto& [id, group] : groups_) {
-        const auto found = std::find(group.seqs.begin(), group.seqs.end(), seq);
+        const auto found = std::ranges::find(group.seqs, seq);
         if (found == group.seqs.end())
             continue;
         if (group.seqs.size() == 1 && !group.running) {

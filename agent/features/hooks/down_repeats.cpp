@@ -26,8 +26,8 @@ public:
             service_ = service;
             refs_ = catalog_.refs(service);
         }
-        auto ref = std::partition_point(refs_.begin(), refs_.end(),
-                                        [&](Ref each) { return catalog_.member(each) < member; });
+        auto ref = std::ranges::partition_point(
+            refs_, [&](Ref each) { return catalog_.member(each) < member; });
         for (; ref != refs_.end() && catalog_.member(*ref) == member; ++ref)
             if (catalog_.id(*ref) == id)
                 return route_of(*ref);

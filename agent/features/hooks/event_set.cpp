@@ -55,13 +55,13 @@ void EventSet::Names::add(std::string_view name) {
         listed.clear();
         return;
     }
-    const auto position = std::lower_bound(listed.begin(), listed.end(), name);
+    const auto position = std::ranges::lower_bound(listed, name);
     if (!all && (position == listed.end() || *position != name))
         listed.emplace(position, name);
 }
 
 bool EventSet::Names::contains(BytesView name) const {
-    return all || std::binary_search(listed.begin(), listed.end(), name);
+    return all || std::ranges::binary_search(listed, name);
 }
 
 std::vector<std::string> EventSet::split(std::string_view text) {

@@ -40,7 +40,7 @@ struct Filter::Expressions {
 
     bool matches_user_event(BytesView name) const {
         return !serf_filters || !name.starts_with(internal_event_prefix) ||
-               std::count(serf_filters->begin(), serf_filters->end(), "user:" + Bytes(name)) > 0;
+               std::ranges::count(*serf_filters, "user:" + Bytes(name)) > 0;
     }
 
     bool matches_name(BytesView name) const {
@@ -54,7 +54,7 @@ struct Filter::Expressions {
             return true;
         const cluster::Tags member_tags =
             encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
-        return std::all_of(tags.begin(), tags.end(), [&](const auto& rule) {
+        return std::ranges::all_of(tags, [&](const auto& rule) {
             return rule.second.matches(cluster::tag_value(member_tags, rule.first));
         });
     }
@@ -152,7 +152,7 @@ std::string unmatched_filter_warning(const Spec& spec, const Filter& filter,
     const auto is_selected = [&](const auto& member) {
         return filter.matches_name(member.first) && filter.matches_tags(member.second.tags);
     };
-    if (keys.empty() || std::any_of(members.begin(), members.end(), is_selected))
+    if (keys.empty() || std::ranges::any_of(members, is_selected))
         return {};
     return "no member that this agent lists matches the hook's " + join(keys, " and ") +
            ", so real events about these members do not run it (a test ignores the filters; "
@@ -165,8 +165,7 @@ bool names_query(const Spec& spec, BytesView name) {
     };
     // A set that has all queries has forgotten the names beside them.
     const std::vector<std::string> filters = EventSet::split(spec.on_text);
-    return names_it(spec.on) ||
-           std::any_of(filters.begin(), filters.end(), [&](const std::string& filter) {
+    return names_it(spec.on) || std::ranges::any_of(filters, [&](const std::string& filter) {
                const Result<EventSet> on = EventSet::parse(filter);
                return on && names_it(*on);
            });

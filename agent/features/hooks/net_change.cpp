@@ -66,8 +66,7 @@ std::vector<history::Change> net_changes(const std::vector<history::Change>& cha
             net = *own.back();
         merged.push_back(std::move(net));
     }
-    std::sort(merged.begin(), merged.end(),
-              [](const history::Change& a, const history::Change& b) { return a.seq < b.seq; });
+    std::ranges::sort(merged, {}, &history::Change::seq);
     return merged;
 }
 

@@ -188,9 +188,8 @@ Scheduler::Scheduler(std::uint64_t seed) : random_(seed) {}
 Scheduler::~Scheduler() = default;
 
 Scheduler::HookState* Scheduler::find(const std::string& hook) const {
-    const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
-        return each->queue.spec().name == hook;
-    });
+    const auto found = std::ranges::find_if(
+        hooks_, [&](const auto& each) { return each->queue.spec().name == hook; });
     return found == hooks_.end() ? nullptr : found->get();
 }
 
@@ -208,9 +207,8 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {
         known_hooks_.insert(spec.name);
-        const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
-            return each && each->queue.spec().name == spec.name;
-        });
+        const auto found = std::ranges::find_if(
+            hooks_, [&](const auto& each) { return each && each->queue.spec().name == spec.name; });
         if (found == hooks_.end()) {
             hooks.push_back(std::make_unique<HookState>(spec));
             continue;
@@ -310,7 +308,7 @@ Scheduler::Actions Scheduler::restore(Timestamp timestamp, const Conditions& con
         for (const history::Change& change : history.queued)
             if (own.contains(change.seq))
                 queued.push_back(&change);
-        const bool has_tried = std::any_of(waiting.begin(), waiting.end(), [&](const auto& each) {
+        const bool has_tried = std::ranges::any_of(waiting, [&](const auto& each) {
             return each.hook == hook->stats.name && each.attempts > 0;
         });
         const auto log = history.logs.find(hook->stats.name);
@@ -460,7 +458,7 @@ std::optional<std::uint64_t> Scheduler::next_in_handler_order(
                 return other.get() != &handler && other->queue.spec().serf &&
                        other->queue.has_event_before(member.first, member.second.back().seq);
             };
-            if (std::any_of(hooks_.begin(), hooks_.end(), is_earlier))
+            if (std::ranges::any_of(hooks_, is_earlier))
                 blocked.push_back(member.first);
         }
         if (blocked.empty())
@@ -473,9 +471,9 @@ std::optional<std::uint64_t> Scheduler::next_in_handler_order(
 }
 
 bool Scheduler::watches_side() const {
-    return guard_.needs_samples() &&
-           std::any_of(hooks_.begin(), hooks_.end(),
-                       [](const auto& hook) { return needs_large_side(hook->queue.spec().only); });
+    return guard_.needs_samples() && std::ranges::any_of(hooks_, [](const auto& hook) {
+               return needs_large_side(hook->queue.spec().only);
+           });
 }
 
 bool Scheduler::lacked_quorum(const history::Change& change) const {
@@ -517,8 +515,8 @@ Scheduler::Verdict Scheduler::judge_run(TimePoint now, HookState& hook, std::uin
         hook.wait_deadline = deadline;
         return Verdict::Wait;
     }
-    if (std::any_of(group.seqs.begin(), group.seqs.end(),
-                    [&](std::uint64_t seq) { return hook.unjudged.contains(seq); })) {
+    if (std::ranges::any_of(group.seqs,
+                            [&](std::uint64_t seq) { return hook.unjudged.contains(seq); })) {
         hook.wait_deadline = hook.unjudged_deadline;
         // The agent's own leave must not stay queued behind this failure until its next start.
         return conditions_.is_leaving ? Verdict::PassOver : Verdict::Wait;
@@ -930,7 +928,7 @@ void Scheduler::stop_batching(TimePoint now) {
 }
 
 bool Scheduler::is_busy() const {
-    return std::any_of(hooks_.begin(), hooks_.end(), [this](const auto& hook) {
+    return std::ranges::any_of(hooks_, [this](const auto& hook) {
         const bool checks_quorum = hook->needs_quorum() && guard_.is_looking_up();
         const bool is_free = (hook->wait_deadline == never || checks_quorum) &&
                              hook->backoff_until == TimePoint::min() &&
@@ -941,7 +939,7 @@ bool Scheduler::is_busy() const {
 }
 
 bool Scheduler::has_work() const {
-    return std::any_of(hooks_.begin(), hooks_.end(), [](const auto& hook) {
+    return std::ranges::any_of(hooks_, [](const auto& hook) {
         return hook->queue.waiting() > 0 || (hook->stats.unreported > 0 && !hook->resyncing) ||
                (hook->coordinator && hook->coordinator->has_work());
     });

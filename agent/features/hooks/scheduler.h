@@ -126,9 +126,7 @@ public:
     // compile.
     void configure(const std::vector<Spec>& specs, const Bytes& self = {});
     // Takes the names of the hooks that this agent had in its earlier runs.
-    void remember_hooks(const std::set<std::string>& names) {
-        known_hooks_.insert(names.begin(), names.end());
-    }
+    void remember_hooks(const std::set<std::string>& names) { known_hooks_.insert_range(names); }
     // Loads the call logs, and adds the deliveries of the previous run. After a reload, pass none.
     [[nodiscard]] Actions restore(Timestamp timestamp, const Conditions& conditions,
                                   const history::CallHistory& history,

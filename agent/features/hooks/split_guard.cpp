@@ -63,8 +63,8 @@ void SideHistory::record(TimePoint now, Side side, bool has_suspects) {
 }
 
 std::deque<SideHistory::Period>::const_iterator SideHistory::period_at(TimePoint time) const {
-    return std::partition_point(periods_.begin(), periods_.end(),
-                                [time](const Period& each) { return each.end < time; });
+    return std::ranges::partition_point(periods_,
+                                        [time](const Period& each) { return each.end < time; });
 }
 
 Side SideHistory::at(TimePoint time) const {

@@ -12,8 +12,7 @@ bool CurrentList::adopt(List next) {
         const auto was_evicted = [&](const Bytes& name) {
             return list_ && list_->contents.evictions(name) == contents.evictions(name);
         };
-        distrusts_previous_ =
-            std::any_of(contents.just_evicted.begin(), contents.just_evicted.end(), was_evicted);
+        distrusts_previous_ = std::ranges::any_of(contents.just_evicted, was_evicted);
         ends_ = TimePoint::min();
     }
     list_ = std::move(next);

@@ -171,8 +171,8 @@ static void encode_value(const StampedCovers& value, Bytes& out) {
 
 static bool decode_value(swim::MsgpackReader& reader, StampedCovers& value) {
     return decode_tuple(reader, value.epoch, value.covers) && value.covers.size() == bucket_count &&
-           std::all_of(value.covers.begin(), value.covers.end(),
-                       [](char cover) { return octet(cover) <= longest_cover; });
+           std::ranges::all_of(value.covers,
+                               [](char cover) { return octet(cover) <= longest_cover; });
 }
 
 static void encode_value(const Mark& value, Bytes& out) {
@@ -253,12 +253,10 @@ StoredExtension read_extension(const election::Record& record) {
         read_annex(*record.annex->content, extension);
     if (!field.error().empty())
         return stored;
-    if (stamped && stamped->epoch == epoch_of(record)) {
-        std::transform(stamped->covers.begin(), stamped->covers.end(), extension.covers.begin(),
-                       octet);
-    } else if (!stamped && epoch_of(record) == 0 && !record.after_reset) {
+    if (stamped && stamped->epoch == epoch_of(record))
+        std::ranges::transform(stamped->covers, extension.covers.begin(), octet);
+    else if (!stamped && epoch_of(record) == 0 && !record.after_reset)
         extension.covers.fill(0);
-    }
     extension.mark = mark;
     if (record.annex)
         return stored;

@@ -34,7 +34,7 @@ GraceLeft GracePeriods::left(TimePoint now) const {
 }
 
 std::uint32_t GracePeriods::longest_ms(TimePoint now) const {
-    return ms_until(now, *std::max_element(ends_.begin(), ends_.end()));
+    return ms_until(now, *std::ranges::max_element(ends_));
 }
 
 TimePoint GracePeriods::next_end(TimePoint time) const {

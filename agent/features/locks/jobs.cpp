@@ -14,7 +14,7 @@ constexpr std::uint32_t outcome_mark = 0xFFFFFF00;
 
 template <class Predicate>
 bool majority_of(const VoterClocks& clocks, Predicate predicate) {
-    const auto count = std::count_if(clocks.walls.begin(), clocks.walls.end(), predicate);
+    const auto count = std::ranges::count_if(clocks.walls, predicate);
     return 2 * static_cast<std::size_t>(count) > clocks.voters;
 }
 
@@ -44,8 +44,7 @@ Job make_job(const ClaimJob& claim, BytesView member) {
 }
 
 const Job* find_job(const std::vector<Job>& jobs, const Job& job) {
-    const auto found = std::find_if(jobs.begin(), jobs.end(),
-                                    [&job](const Job& each) { return each.hash == job.hash; });
+    const auto found = std::ranges::find(jobs, job.hash, &Job::hash);
     return found == jobs.end() ? nullptr : &*found;
 }
 

@@ -53,7 +53,7 @@ static void encode_value(const GraceLeft& value, Bytes& out) {
 static bool decode_value(swim::MsgpackReader& reader, GraceLeft& value) {
     std::size_t count = 0;
     return reader.read_array(count) && count == bucket_count &&
-           std::all_of(value.ms.begin(), value.ms.end(), [&reader](std::uint32_t& ms) {
+           std::ranges::all_of(value.ms, [&reader](std::uint32_t& ms) {
                return election::decode_value(reader, ms) && ms <= max_left_ms;
            });
 }

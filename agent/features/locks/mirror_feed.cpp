@@ -41,9 +41,8 @@ bool MirrorFeed::is_safe(ChangeNumber change) const {
 }
 
 void MirrorFeed::on_ack(TimePoint now, const MirrorAck& ack) {
-    const auto follower =
-        std::find_if(followers_.begin(), followers_.end(),
-                     [&ack](const Follower& each) { return each.voter.id == ack.voter; });
+    const auto follower = std::ranges::find_if(
+        followers_, [&ack](const Follower& each) { return each.voter.id == ack.voter; });
     if (follower == followers_.end())
         return;
     follower->responsive_until = now + follower_timeout;

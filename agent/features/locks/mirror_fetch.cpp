@@ -42,9 +42,8 @@ MirrorFetch::MirrorFetch(TimePoint now, const election::Record& record, Epoch ep
 }
 
 void MirrorFetch::on_report(TimePoint now, std::uint64_t seq, MirrorReport report) {
-    const auto source =
-        std::find_if(sources_.begin(), sources_.end(),
-                     [&report](const Source& each) { return each.voter.id == report.voter; });
+    const auto source = std::ranges::find_if(
+        sources_, [&report](const Source& each) { return each.voter.id == report.voter; });
     if (seq != term_ || report.page.epoch != epoch_ || source == sources_.end())
         return;
     if (source->mirror.add(std::move(report.page))) {
@@ -64,10 +63,9 @@ std::optional<FinalTable> MirrorFetch::table() const {
     }
     if (highest == nullptr)
         return std::nullopt;
-    const auto included =
-        std::count_if(sources_.begin(), sources_.end(), [highest](const Source& each) {
-            return each.mirror.number() != 0 && each.mirror.number() <= highest->number();
-        });
+    const auto included = std::ranges::count_if(sources_, [highest](const Source& each) {
+        return each.mirror.number() != 0 && each.mirror.number() <= highest->number();
+    });
     if (static_cast<std::size_t>(included) < mirrors_needed(sources_.size()))
         return std::nullopt;
     return highest->table();

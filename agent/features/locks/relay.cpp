@@ -145,7 +145,7 @@ void Relay::send(TimePoint now, std::uint64_t seq, Pending& pending) {
 }
 
 void Relay::cancel(TimePoint now, RequestId id) {
-    const auto found = std::find_if(pending_.begin(), pending_.end(), [id](const auto& each) {
+    const auto found = std::ranges::find_if(pending_, [id](const auto& each) {
         return each.second.id == id && !each.second.is_repeat;
     });
     if (found != pending_.end()) {
@@ -240,7 +240,7 @@ bool Relay::advance(TimePoint now, Pending& pending, const Response& response) c
     }
     if (auto* page = std::get_if<JobsPage>(&pending.body);
         page != nullptr && !response.jobs.empty()) {
-        pending.jobs.insert(pending.jobs.end(), response.jobs.begin(), response.jobs.end());
+        pending.jobs.append_range(response.jobs);
         page->first = response.jobs.back().hash + 1;
         pending.deadline = now + timeout_of(pending.body);
         return response.more && pending.jobs.size() < max_listed;
@@ -248,7 +248,7 @@ bool Relay::advance(TimePoint now, Pending& pending, const Response& response) c
     auto* list = std::get_if<ListPage>(&pending.body);
     if (list == nullptr || response.state != State::Listed)
         return false;
-    pending.entries.insert(pending.entries.end(), response.entries.begin(), response.entries.end());
+    pending.entries.append_range(response.entries);
     if (!response.more || response.entries.empty() || pending.entries.size() >= max_listed)
         return false;
     list->after = cursor_of(response.entries.back());

@@ -34,8 +34,8 @@ std::uint32_t Replicated::cover_ms(std::size_t bucket) const {
 
 bool Replicated::is_settled(const KeptHold& hold) const {
     const auto all = versions();
-    return std::all_of(all.begin(), all.end(),
-                       [&hold](const Extension* version) { return is_in(hold, version->kept); });
+    return std::ranges::all_of(
+        all, [&hold](const Extension* version) { return is_in(hold, version->kept); });
 }
 
 bool Replicated::is_settled(const Job& job) const {
@@ -119,8 +119,8 @@ void Replicated::check() const {
     slots.reserve(wanted_.kept.size());
     for (const KeptHold& hold : wanted_.kept)
         slots.emplace_back(hold.name, hold.slot);
-    std::sort(slots.begin(), slots.end());
-    MUSTER_ASSERT(std::adjacent_find(slots.begin(), slots.end()) == slots.end());
+    std::ranges::sort(slots);
+    MUSTER_ASSERT(std::ranges::adjacent_find(slots) == slots.end());
 }
 
 }  // namespace muster::locks

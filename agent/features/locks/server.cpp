@@ -247,10 +247,8 @@ Response Server::reclaim(const Context& context, const Hold& request) {
 // token was granted only after this lease had ended (L7).
 Client* Server::install(const Bytes& name, Client holder) {
     const std::vector<KeptHold> kept = replicated_.kept_anywhere(name);
-    if (std::any_of(kept.begin(), kept.end(),
-                    [&holder](const KeptHold& hold) { return hold.slot == holder.slot; })) {
+    if (std::ranges::contains(kept, holder.slot, &KeptHold::slot))
         return nullptr;
-    }
     if (const Client* rival = table_.in_slot(name, holder.slot)) {
         if (rival->token >= holder.token)
             return nullptr;
@@ -290,8 +288,7 @@ Response Server::acquire(const Context& context, const Hold& request) {
 
     const Occupancy used = occupancy(request.name);
     const std::vector<Client*> queue = queue_of(*table_.find(request.name));
-    const auto ahead =
-        static_cast<std::size_t>(std::find(queue.begin(), queue.end(), waiter) - queue.begin());
+    const auto ahead = static_cast<std::size_t>(std::ranges::find(queue, waiter) - queue.begin());
     Response response{.state = State::Waiting, .place = waiter->place};
     if (!used.admits(*waiter, ahead)) {
         response.reason = Reason::Full;
@@ -367,7 +364,7 @@ Server::Occupancy Server::occupancy(const Bytes& name) const {
     for (const KeptHold& hold : replicated_.kept_anywhere(name))
         count(hold);
     if (const auto lock = table_.all().find(name); lock != table_.all().end())
-        std::for_each(lock->second.holders.begin(), lock->second.holders.end(), count);
+        std::ranges::for_each(lock->second.holders, count);
     return used;
 }
 
@@ -420,10 +417,8 @@ Response Server::respond(const Context& context, const Keep& request) {
     }
     response.reason = Reason::Commit;
     Extension next = replicated_.wanted();
-    if (std::any_of(next.kept.begin(), next.kept.end(),
-                    [&hold](const KeptHold& each) { return each.token == hold.token; })) {
+    if (std::ranges::contains(next.kept, hold.token, &KeptHold::token))
         return response;
-    }
     next.kept.push_back({hold.name, election::short_name(context.from.member), response.slot,
                          table_.find(hold.name, hold.id)->limit, hold.token,
                          election::median_wall(context.clocks.walls)});
@@ -451,15 +446,14 @@ Response Server::refresh_kept(const Context& context, const Hold& request) {
     // The token of a hold that is not settled yet still belongs to the client that is keeping it.
     if (replicated_.is_settled(*kept)) {
         Extension next = replicated_.wanted();
-        KeptHold& stored = *std::find(next.kept.begin(), next.kept.end(), *kept);
+        KeptHold& stored = *std::ranges::find(next.kept, *kept);
         stored.token = kept->token = next_number();
         if (!replicated_.want(std::move(next), context.record, election::max_record_size))
             return {State::Refused, Reason::RecordFull};
         refreshed_[request.id] = kept->token;
         if (refreshed_.size() > max_entries) {
-            refreshed_.erase(
-                std::min_element(refreshed_.begin(), refreshed_.end(),
-                                 [](const auto& a, const auto& b) { return a.second < b.second; }));
+            refreshed_.erase(std::ranges::min_element(
+                refreshed_, [](const auto& a, const auto& b) { return a.second < b.second; }));
         }
     }
     return kept_response(*kept);
@@ -578,8 +572,7 @@ Response Server::respond(const Context& /*context*/, const JobsPage& request) co
     for (const Job& job : replicated_.committed().jobs)
         if (job.hash >= request.first)
             jobs.push_back(&job);
-    std::sort(jobs.begin(), jobs.end(),
-              [](const Job* a, const Job* b) { return a->hash < b->hash; });
+    std::ranges::sort(jobs, {}, &Job::hash);
     Response page{State::Listed};
     PageBudget budget;
     for (const Job* job : jobs) {
@@ -616,9 +609,7 @@ std::vector<Entry> Server::entries_of(const Context& context, const Bytes& name)
                                each.ttl_ms, each.age_ms(context.now)});
         }
     }
-    const auto waiters = std::find_if(entries.begin(), entries.end(), [](const Entry& each) {
-        return each.state == State::Waiting;
-    });
+    const auto waiters = std::ranges::find(entries, State::Waiting, &Entry::state);
     std::sort(entries.begin(), waiters,
               [](const Entry& a, const Entry& b) { return a.slot < b.slot; });
     return entries;
@@ -800,8 +791,8 @@ void Server::check() const {
         for (const Client& waiter : lock.waiters)
             MUSTER_ASSERT(waiter.place <= last_number());
     }
-    std::sort(tokens.begin(), tokens.end());
-    MUSTER_ASSERT(std::adjacent_find(tokens.begin(), tokens.end()) == tokens.end());
+    std::ranges::sort(tokens);
+    MUSTER_ASSERT(std::ranges::adjacent_find(tokens) == tokens.end());
     MUSTER_ASSERT(tokens.empty() || tokens.back() <= last_number());
     for (const KeptHold& hold : replicated_.wanted().kept)
         MUSTER_ASSERT(hold.token <= last_number());

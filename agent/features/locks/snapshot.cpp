@@ -56,7 +56,7 @@ bool TableSnapshot::add(MirrorPage page) {
 FinalTable TableSnapshot::table() const {
     FinalTable whole{pages_.begin()->second.grace, {}};
     for (const auto& [index, page] : pages_)
-        whole.entries.insert(whole.entries.end(), page.entries.begin(), page.entries.end());
+        whole.entries.append_range(page.entries);
     return whole;
 }
 

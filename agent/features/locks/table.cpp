@@ -69,8 +69,8 @@ Client& Table::add(const Bytes& name, Client client) {
     touch(name, client);
     Lock& lock = locks_[name];
     std::vector<Client>& clients = client.token != 0 ? lock.holders : lock.waiters;
-    const auto position = std::upper_bound(
-        clients.begin(), clients.end(), client, [](const Client& a, const Client& b) {
+    const auto position =
+        std::ranges::upper_bound(clients, client, [](const Client& a, const Client& b) {
             return a.token != 0 ? a.slot < b.slot : a.place < b.place;
         });
     return *clients.insert(position, std::move(client));
@@ -154,8 +154,8 @@ void Table::check() const {
                 ids.push_back(client.id);
             }
         }
-        std::sort(ids.begin(), ids.end());
-        MUSTER_ASSERT(!ids.empty() && std::adjacent_find(ids.begin(), ids.end()) == ids.end());
+        std::ranges::sort(ids);
+        MUSTER_ASSERT(!ids.empty() && std::ranges::adjacent_find(ids) == ids.end());
         entries += ids.size();
     }
     MUSTER_ASSERT(entries == size_);

@@ -65,7 +65,7 @@ std::optional<FinalTable> TableTransfer::take(Source source) {
     FinalTable table;
     table.grace = pages_.begin()->second.grace;
     for (const auto& [index, page] : pages_)
-        table.entries.insert(table.entries.end(), page.entries.begin(), page.entries.end());
+        table.entries.append_range(page.entries);
     pages_.clear();
     stop_fetching();
     return table;

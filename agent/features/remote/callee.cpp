@@ -35,9 +35,8 @@ bool Callee::make_room() {
     const auto rank = [](const auto& each) {
         return std::pair(each.second.state == Response::State::Running, each.second.expires);
     };
-    const auto oldest =
-        std::min_element(entries_.begin(), entries_.end(),
-                         [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+    const auto oldest = std::ranges::min_element(
+        entries_, [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
     if (rank(*oldest).first)
         return false;
     entries_.erase(oldest);

@@ -12,7 +12,7 @@ namespace {
 
 // The marks are sorted, so that a restart changes no tag.
 Bytes counter_text(std::uint8_t counter, std::vector<Bytes> marks) {
-    std::sort(marks.begin(), marks.end());
+    std::ranges::sort(marks);
     Bytes text = fmt::format("{:02x}", counter);
     for (const Bytes& mark : marks)
         text += mark;
@@ -85,20 +85,19 @@ void Announcer::update_marks() {
         }
     }
     const auto age = [this](const Bytes& mark) {
-        const auto found = std::find(marks_.begin(), marks_.end(), mark);
+        const auto found = std::ranges::find(marks_, mark);
         return found == marks_.end() ? -1 : found - marks_.begin();
     };
-    std::stable_sort(marks.begin(), marks.end(),
-                     [&age](const Bytes& a, const Bytes& b) { return age(a) < age(b); });
+    std::ranges::stable_sort(marks,
+                             [&age](const Bytes& a, const Bytes& b) { return age(a) < age(b); });
     marks_ = std::move(marks);
 }
 
 // Computes due_ and is_urgent_, so that next_deadline() is cheap.
 void Announcer::plan() {
     const std::vector<Offer>& offers = announced_.offers();
-    is_urgent_ = std::any_of(offers.begin(), offers.end(), [this](const Offer& each) {
-        return each.tag.up && !next().is_up(each.tag.name);
-    });
+    is_urgent_ = std::ranges::any_of(
+        offers, [this](const Offer& each) { return each.tag.up && !next().is_up(each.tag.name); });
     const bool has_changed = next().offers() != offers || next().section() != announced_.section();
     due_ = has_changed ? limit_.next_token() : never;
 }

@@ -48,8 +48,7 @@ Catalog::Catalog(std::span<const Host> hosts, const Catalog* previous, TierInput
     for (const Host& host : hosts)
         if (may_have_instances(host))
             sorted.push_back(&host);
-    std::sort(sorted.begin(), sorted.end(),
-              [](const Host* a, const Host* b) { return a->name < b->name; });
+    std::ranges::sort(sorted, {}, &Host::name);
     members_.reserve(sorted.size());
     for (const Host* host : sorted) {
         Member added{Bytes(host->name), *host,
@@ -68,9 +67,8 @@ Catalog::Catalog(std::span<const Host> hosts, const Catalog* previous, TierInput
 }
 
 std::optional<std::uint32_t> Catalog::index_of(BytesView member) const {
-    const auto found =
-        std::partition_point(members_.begin(), members_.end(),
-                             [member](const Member& each) { return each.name < member; });
+    const auto found = std::ranges::partition_point(
+        members_, [member](const Member& each) { return each.name < member; });
     if (found == members_.end() || found->name != member)
         return std::nullopt;
     return static_cast<std::uint32_t>(found - members_.begin());
@@ -89,8 +87,7 @@ bool Catalog::is_live(std::uint32_t index) const {
         return host.status == cluster::Status::Alive || host.held_out;
     std::vector<Found> found;
     collect(index, {}, /*extra=*/false, found);
-    return std::any_of(found.begin(), found.end(),
-                       [](const Found& each) { return each.ref.healthy(); });
+    return std::ranges::any_of(found, [](const Found& each) { return each.ref.healthy(); });
 }
 
 // Sets the health and the tier of an instance. `own` is its health on a live member.
@@ -187,7 +184,7 @@ void Catalog::apply_tiers(std::vector<Ref>& refs) const {
             ref.backup = is_backup(ref.tier, best);
         });
     std::vector<Ref> listed;
-    std::copy_if(refs.begin(), refs.end(), std::back_inserter(listed), [&](Ref ref) {
+    std::ranges::copy_if(refs, std::back_inserter(listed), [&](Ref ref) {
         return ref.healthy() || !has_left(ref) ||
                (ref.tier == Tier::Reserve && has_unique_tag(ref, refs));
     });
@@ -198,7 +195,7 @@ bool Catalog::has_unique_tag(Ref ref, std::span<const Ref> all) const {
     const auto peers = std::equal_range(all.begin(), all.end(), ref,
                                         [](Ref a, Ref b) { return a.service < b.service; });
     const Description own = instance(ref).description.value_or(Description());
-    return std::any_of(own.tags.begin(), own.tags.end(), [&](const Bytes& tag) {
+    return std::ranges::any_of(own.tags, [&](const Bytes& tag) {
         const Filter filter{.instance_tags = {tag}};
         return std::none_of(peers.first, peers.second, [&](Ref other) {
             return other.healthy() && match(other, filter) == Match::Yes;
@@ -260,8 +257,7 @@ std::set<Bytes> Catalog::changed_services(const Catalog& before) const {
         const auto then = before.fingerprints_of(member);
         const auto now = fingerprints_of(member);
         std::vector<std::pair<BytesView, std::uint64_t>> different;
-        std::set_symmetric_difference(then.begin(), then.end(), now.begin(), now.end(),
-                                      std::back_inserter(different));
+        std::ranges::set_symmetric_difference(then, now, std::back_inserter(different));
         for (const auto& each : different)
             changed.emplace(each.first);
     };

@@ -36,7 +36,7 @@ std::vector<Endpoint> ConnectionTests::start_due(TimePoint now) {
     for (const auto& [endpoint, target] : targets_)
         if (target.due <= now && !running_.contains(endpoint))
             due.emplace_back(target.due, endpoint);
-    std::sort(due.begin(), due.end());
+    std::ranges::sort(due);
     due.resize(std::min(due.size(), max_running - running_.size()));
     std::vector<Endpoint> started;
     started.reserve(due.size());
@@ -76,8 +76,8 @@ TimePoint ConnectionTests::next_deadline() const {
 }
 
 bool ConnectionTests::has_unreachable() const {
-    return std::any_of(results_.begin(), results_.end(),
-                       [](const auto& each) { return each.second == TestResult::Unreachable; });
+    return std::ranges::any_of(
+        results_, [](const auto& each) { return each.second == TestResult::Unreachable; });
 }
 
 std::set<Bytes, std::less<>> ConnectionTests::members_in_use() const {
@@ -90,8 +90,8 @@ std::set<Bytes, std::less<>> ConnectionTests::members_in_use() const {
 
 bool ConnectionTests::has_found_instance() const {
     return results_.size() == targets_.size() &&
-           std::any_of(results_.begin(), results_.end(),
-                       [](const auto& each) { return each.second == TestResult::Connected; });
+           std::ranges::any_of(
+               results_, [](const auto& each) { return each.second == TestResult::Connected; });
 }
 
 }  // namespace muster::services

@@ -28,7 +28,7 @@ Result<void> check_described_text(std::string_view what, BytesView text, std::si
 }
 
 Result<void> check_described_name(std::string_view what, BytesView text, std::size_t limit) {
-    if (std::any_of(text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == 127; }))
+    if (std::ranges::any_of(text, [](unsigned char c) { return c < ' ' || c == 127; }))
         return described_text_error(what, text, "contains a control character");
     return check_described_text(what, text, limit);
 }
@@ -69,14 +69,14 @@ Result<void> validate(const Description& description) {
 }
 
 bool has_tags(const cluster::Tags& tags, const cluster::Tags& required) {
-    return std::all_of(required.begin(), required.end(), [&tags](const auto& wanted) {
+    return std::ranges::all_of(required, [&tags](const auto& wanted) {
         return cluster::tag_value(tags, wanted.first) == wanted.second;
     });
 }
 
 bool has_instance_tags(std::span<const Bytes> tags, std::span<const Bytes> required) {
-    return std::all_of(required.begin(), required.end(),
-                       [tags](const Bytes& wanted) { return is_in(wanted, tags); });
+    return std::ranges::all_of(required,
+                               [tags](const Bytes& wanted) { return is_in(wanted, tags); });
 }
 
 }  // namespace muster::services

@@ -13,7 +13,7 @@ namespace muster::services {
 
 Bytes service_name_for(BytesView name) {
     Bytes folded = format::keyword(name);
-    std::replace(folded.begin(), folded.end(), '_', '-');
+    std::ranges::replace(folded, '_', '-');
     return cluster::is_service_name(folded) ? folded : hashed_name(folded);
 }
 

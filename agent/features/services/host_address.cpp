@@ -12,14 +12,13 @@ const Endpoint& unresolved_address() {
 Endpoint choose_address(const std::vector<Endpoint>& found, const Endpoint& current,
                         const Endpoint& member) {
     const auto is_current = [&current](const Endpoint& each) { return each.same_host(current); };
-    if (found.empty() || std::any_of(found.begin(), found.end(), is_current))
+    if (found.empty() || std::ranges::any_of(found, is_current))
         return current;
     // Debian gives the host's own name the address 127.0.1.1.
     const auto is_member = [&member](const Endpoint& each) {
         return each.is_loopback() || each.is_wildcard() || each.same_host(member);
     };
-    return std::any_of(found.begin(), found.end(), is_member) ? Endpoint()
-                                                              : found.front().plain().with_port(0);
+    return std::ranges::any_of(found, is_member) ? Endpoint() : found.front().plain().with_port(0);
 }
 
 }  // namespace muster::services

@@ -12,12 +12,12 @@ namespace {
 
 bool is_header_name(std::string_view text) {
     return !text.empty() && text.find_first_of("\"(),/:;<=>?@[\\]{}") == std::string_view::npos &&
-           std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
+           std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
 bool is_header_value(std::string_view text) {
-    return std::all_of(text.begin(), text.end(),
-                       [](char c) { return c == '\t' || (octet(c) >= ' ' && c != '\x7f'); });
+    return std::ranges::all_of(
+        text, [](char c) { return c == '\t' || (octet(c) >= ' ' && c != '\x7f'); });
 }
 
 // Returns true if `text` can only be the host and the port of a URL.
@@ -76,7 +76,7 @@ std::string curl_targets(const std::vector<Endpoint>& targets) {
 
 bool is_http_path(std::string_view path) {
     return path.starts_with('/') && path.size() <= max_path_size &&
-           std::all_of(path.begin(), path.end(), [](char c) { return c > ' ' && c <= '~'; });
+           std::ranges::all_of(path, [](char c) { return c > ' ' && c <= '~'; });
 }
 
 bool is_http_method(std::string_view method) {

@@ -73,14 +73,12 @@ std::vector<Instance> instances_of(const Host& host, const std::vector<ServiceTa
     const SplitTags split = split_tags(host);
     const auto by_name = [](const ServiceTag& a, const ServiceTag& b) { return a.name < b.name; };
     std::vector<ServiceTag> all;
-    std::set_union(split.services.begin(), split.services.end(), extras.begin(), extras.end(),
-                   std::back_inserter(all), by_name);
+    std::ranges::set_union(split.services, extras, std::back_inserter(all), by_name);
     std::vector<Instance> instances;
     for (const ServiceTag& tag : all) {
         Instance instance = instance_of(host, split.drained, tag);
         instance.tags = split.others;
-        instance.extra =
-            !std::binary_search(split.services.begin(), split.services.end(), tag, by_name);
+        instance.extra = !std::ranges::binary_search(split.services, tag, by_name);
         if (is_reachable(instance.endpoint))
             instances.push_back(std::move(instance));
     }
@@ -93,7 +91,7 @@ bool serves(const Host& host, BytesView service, const cluster::Tags& required) 
     if (first == last && host.tags.find(service) == BytesView::npos)
         return false;
     const std::vector<Instance> instances = instances_of(host);
-    return std::any_of(instances.begin(), instances.end(), [&](const Instance& each) {
+    return std::ranges::any_of(instances, [&](const Instance& each) {
         return each.name.service == service && each.healthy() && each.has_tags(required);
     });
 }

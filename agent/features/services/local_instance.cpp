@@ -32,7 +32,7 @@ bool match_checks(LocalInstance& instance, const std::vector<SavedInstance>& bef
     std::vector<bool> is_taken(before.size());
     for (const bool needs_id : {true, false}) {
         for (std::size_t i = 0; i < before.size(); ++i) {
-            const auto found = std::find_if(added.begin(), added.end(), [&](const Check* each) {
+            const auto found = std::ranges::find_if(added, [&](const Check* each) {
                 const CheckSpec& check = each->spec();
                 // A client reports by ID, so a TTL check with another ID has had no report.
                 const bool is_reported_by_id = instance.spec.registered &&
@@ -52,7 +52,7 @@ bool match_checks(LocalInstance& instance, const std::vector<SavedInstance>& bef
         return false;
     const auto passed = [](const SavedInstance& each) { return each.tag.up; };
     for (Check* check : added)
-        if (is_polled(check->spec().kind) && std::all_of(before.begin(), before.end(), passed))
+        if (is_polled(check->spec().kind) && std::ranges::all_of(before, passed))
             check->presume_passing();
     return true;
 }
@@ -67,16 +67,13 @@ LocalInstance::LocalInstance(const Spec& declaration, TimePoint now, Random& ran
 }
 
 bool LocalInstance::passing() const {
-    return std::all_of(checks.begin(), checks.end(),
-                       [](const Check& each) { return each.passing(); });
+    return std::ranges::all_of(checks, [](const Check& each) { return each.passing(); });
 }
 
 const Check* LocalInstance::deciding_check() const {
-    const auto found =
-        std::min_element(checks.begin(), checks.end(), [](const Check& a, const Check& b) {
-            return std::pair(a.passing(), !a.checked_at()) <
-                   std::pair(b.passing(), !b.checked_at());
-        });
+    const auto found = std::ranges::min_element(checks, [](const Check& a, const Check& b) {
+        return std::pair(a.passing(), !a.checked_at()) < std::pair(b.passing(), !b.checked_at());
+    });
     return found != checks.end() ? &*found : nullptr;
 }
 

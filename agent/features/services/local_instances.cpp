@@ -52,7 +52,7 @@ Result<Check*> find_ttl_check(LocalInstance& instance, std::string_view id) {
 // report, as from a sealed Vault, so the old announcement must not outlast it.
 bool is_reported_down(const LocalInstance& before, const LocalInstance& after) {
     return after.spec.registered && before.spec.tag(true) == after.spec.tag(true) &&
-           std::any_of(after.checks.begin(), after.checks.end(), [](const Check& each) {
+           std::ranges::any_of(after.checks, [](const Check& each) {
                return each.spec().kind == CheckKind::Ttl && !each.passing();
            });
 }
@@ -176,7 +176,7 @@ LocalInstances::Entry& LocalInstances::add_undeclared(TimePoint now, const Insta
 void LocalInstances::restore(TimePoint now, const SavedState& saved, bool has_left) {
     ++revision_;
     const bool is_restart = !has_left && saved.stopped_at.value_or(now) >= now - max_restart_time;
-    drained_.insert(saved.drained.begin(), saved.drained.end());
+    drained_.insert_range(saved.drained);
     tag_edits_ = saved.tag_edits;
     // No check is new, even if a reboot has discarded its state, so none starts as passing.
     for (auto& [name, entry] : entries_)
@@ -212,7 +212,7 @@ std::vector<SavedInstance> LocalInstances::save() const {
 
 std::optional<InstanceName> LocalInstances::evict() {
     for (const bool registered : {false, true}) {
-        const auto found = std::find_if(entries_.begin(), entries_.end(), [&](const auto& each) {
+        const auto found = std::ranges::find_if(entries_, [&](const auto& each) {
             return registered ? each.second.spec.registered : !each.second.declared;
         });
         if (found != entries_.end()) {
@@ -439,15 +439,15 @@ bool LocalInstances::is_up(const Entry& entry) const {
 
 bool LocalInstances::withholds_any() const {
     return damper_.next_deadline() != never &&
-           std::any_of(entries_.begin(), entries_.end(),
-                       [this](const auto& each) { return is_withheld(each.second); });
+           std::ranges::any_of(entries_,
+                               [this](const auto& each) { return is_withheld(each.second); });
 }
 
 void LocalInstances::release_last(TimePoint now,
                                   const std::function<bool(BytesView)>& is_offered_elsewhere) {
     const std::vector<ServiceTag> own = tags();
     const auto is_offered_here = [&own](BytesView service) {
-        return std::any_of(own.begin(), own.end(), [service](const ServiceTag& each) {
+        return std::ranges::any_of(own, [service](const ServiceTag& each) {
             return each.name.service == service && each.up && each.weight > 0;
         });
     };

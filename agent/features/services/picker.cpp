@@ -55,11 +55,11 @@ void Picker::rebuild(Pool& pool, const std::vector<Catalog::Ref>& refs) const {
         pool.candidates.push_back({ref, xxh3_64(self_ + '\0' + name_of(ref))});
         pool.extras += ref.extra ? 1 : 0;
     }
-    std::sort(pool.candidates.begin(), pool.candidates.end(), by_hash);
+    std::ranges::sort(pool.candidates, by_hash);
     std::vector<Candidate*> kept;
     std::int64_t sum = 0;
     for (Candidate& candidate : pool.candidates) {
-        const auto old = std::lower_bound(before.begin(), before.end(), candidate, by_hash);
+        const auto old = std::ranges::lower_bound(before, candidate, by_hash);
         if (old != before.end() && old->tie_break == candidate.tie_break) {
             candidate.credit = old->credit;
             sum += old->credit;
@@ -186,7 +186,7 @@ Picker::KeyPool Picker::make_key_pool(BytesView service) const {
         members.push_back({name, ref.weight, {}});
     }
     const bool has_reserves =
-        std::any_of(refs.begin(), refs.end(), [](auto ref) { return ref.tier == Tier::Reserve; });
+        std::ranges::any_of(refs, [](auto ref) { return ref.tier == Tier::Reserve; });
     return {std::move(refs),
             ring::MemberSet(ring::Placement{ring::Algorithm::Rendezvous, 0}, std::move(members)),
             has_reserves};

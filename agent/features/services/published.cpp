@@ -39,7 +39,7 @@ Published Published::updated(const data::Document& document) const {
 }
 
 bool Published::is_bare(BytesView service, BytesView id) const {
-    return is_current || std::any_of(bare.begin(), bare.end(), [&](const auto& name) {
+    return is_current || std::ranges::any_of(bare, [&](const auto& name) {
                return name.service == service && name.id == id;
            });
 }

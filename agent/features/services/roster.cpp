@@ -168,8 +168,8 @@ Bytes Roster::save() const {
 }
 
 Roster Roster::with(std::vector<Offer> offers, const Room& room) const {
-    std::sort(offers.begin(), offers.end(),
-              [](const Offer& a, const Offer& b) { return a.tag.name < b.tag.name; });
+    std::ranges::sort(offers,
+                      [](const Offer& a, const Offer& b) { return a.tag.name < b.tag.name; });
     Roster next(seed_);
     next.offers_ = std::move(offers);
     next.is_starting_ = false;
@@ -178,14 +178,13 @@ Roster Roster::with(std::vector<Offer> offers, const Room& room) const {
 
     for (ServiceTag& tag : tagged())
         next.departed_.push_back(std::move(tag.name));
-    next.departed_.insert(next.departed_.end(), departed_.begin(), departed_.end());
+    next.departed_.append_range(departed_);
     std::erase_if(next.departed_,
                   [&next](const InstanceName& name) { return next.find(name).has_value(); });
     // A successor has taken its predecessor's room.
     for (const ServiceTag& tag : next.tagged()) {
-        const auto predecessor = std::find_if(
-            next.departed_.begin(), next.departed_.end(),
-            [&tag](const InstanceName& name) { return name.service == tag.name.service; });
+        const auto predecessor =
+            std::ranges::find(next.departed_, tag.name.service, &InstanceName::service);
         if (is_extra(tag.name) && predecessor != next.departed_.end())
             next.departed_.erase(predecessor);
     }
@@ -212,8 +211,7 @@ std::optional<Roster> Roster::interim(const Roster& announced) const {
 
 void Roster::update_section() {
     const auto is_described = [](const Offer& offer) { return !offer.description.empty(); };
-    const bool is_needed =
-        has_extras() || std::any_of(offers_.begin(), offers_.end(), is_described);
+    const bool is_needed = has_extras() || std::ranges::any_of(offers_, is_described);
     section_ = is_needed ? encode(/*with_descriptions=*/true) : Bytes();
 }
 
@@ -261,8 +259,7 @@ std::vector<bool> Roster::choose_tagged(const std::vector<Offer>& offers, const 
                space.try_add(offer.tag, spare);
     };
     give_tags([&](const Offer& offer) {
-        return std::count(departed_.begin(), departed_.end(), offer.tag.name) > 0 &&
-               try_new(offer, 0);
+        return std::ranges::count(departed_, offer.tag.name) > 0 && try_new(offer, 0);
     });
     // A service's last tag passes to a successor, so that a deploy under a new ID leaves the member
     // in that service's rings.
@@ -388,9 +385,8 @@ std::vector<ServiceTag> Roster::tagged() const {
 }
 
 std::optional<std::size_t> Roster::find(const InstanceName& name) const {
-    const auto found =
-        std::partition_point(offers_.begin(), offers_.end(),
-                             [&name](const Offer& offer) { return offer.tag.name < name; });
+    const auto found = std::ranges::partition_point(
+        offers_, [&name](const Offer& offer) { return offer.tag.name < name; });
     if (found == offers_.end() || found->tag.name != name)
         return std::nullopt;
     return static_cast<std::size_t>(found - offers_.begin());
@@ -407,8 +403,7 @@ bool Roster::is_extra(const InstanceName& name) const {
 }
 
 bool Roster::has_extras() const {
-    return std::any_of(slots_.begin(), slots_.end(),
-                       [](const auto& slot) { return slot.has_value(); });
+    return std::ranges::any_of(slots_, [](const auto& slot) { return slot.has_value(); });
 }
 
 }  // namespace muster::services

@@ -124,7 +124,7 @@ void RoutingView::rebuild(TimePoint now) {
                                     host.held_out, host.self});
         }
     }
-    std::sort(next.doubted.begin(), next.doubted.end());
+    std::ranges::sort(next.doubted);
     next.catalog = std::make_shared<const Catalog>(
         hosts, table_->catalog.get(), TierInputs{tests_.results(), preferred_tags(hosts)});
     const bool awaits_tests = !is_ready_ && awaits_first_tests(now, *next.catalog);
@@ -148,13 +148,12 @@ bool RoutingView::awaits_first_tests(TimePoint now, const Catalog& catalog) cons
     if (now >= tests_begin_ + first_test_time)
         return false;
     const TestTargets targets = choose_targets(catalog);
-    return std::any_of(targets.begin(), targets.end(),
-                       [this](const auto& each) { return !tests_.results().contains(each.first); });
+    return std::ranges::any_of(
+        targets, [this](const auto& each) { return !tests_.results().contains(each.first); });
 }
 
 cluster::Tags RoutingView::preferred_tags(const std::vector<Host>& hosts) const {
-    const auto self =
-        std::find_if(hosts.begin(), hosts.end(), [](const Host& host) { return host.self; });
+    const auto self = std::ranges::find_if(hosts, &Host::self);
     if (config_.prefer_tag.empty() || self == hosts.end())
         return {};
     cluster::Tags own = cluster::decode_tags(self->tags);
@@ -172,7 +171,7 @@ std::string RoutingView::wait_reason(TimePoint now, const RoutingTable& table,
         return {};
     // An agent without seeds counts as joined before any member has reached it.
     const std::vector<Catalog::Ref> all = table.catalog->candidates({});
-    if (std::none_of(all.begin(), all.end(), [](Catalog::Ref ref) { return ref.healthy(); }))
+    if (std::ranges::none_of(all, [](Catalog::Ref ref) { return ref.healthy(); }))
         return "the agent has reached no other member since its start";
     return {};
 }

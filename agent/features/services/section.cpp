@@ -180,8 +180,7 @@ bool description_matches(BytesView encoded, std::span<const Bytes> tags,
         });
         return found == wanted.second;
     };
-    return std::all_of(tags.begin(), tags.end(), has_tag) &&
-           std::all_of(meta.begin(), meta.end(), has_value);
+    return std::ranges::all_of(tags, has_tag) && std::ranges::all_of(meta, has_value);
 }
 
 SectionEntry SectionEntry::of(const cluster::ServiceTag& tag, std::optional<Slot> slot) {
@@ -268,9 +267,8 @@ std::pair<BytesView, BytesView> Section::name_at(std::uint16_t offset) const {
 std::pair<std::size_t, std::size_t> Section::range(BytesView service) const {
     if (service.empty())
         return {0, size()};
-    const auto first =
-        std::partition_point(offsets_.begin(), offsets_.end(),
-                             [&](std::uint16_t offset) { return name_at(offset).first < service; });
+    const auto first = std::ranges::partition_point(
+        offsets_, [&](std::uint16_t offset) { return name_at(offset).first < service; });
     const auto last = std::find_if(first, offsets_.end(), [&](std::uint16_t offset) {
         return name_at(offset).first != service;
     });
@@ -280,9 +278,8 @@ std::pair<std::size_t, std::size_t> Section::range(BytesView service) const {
 
 std::optional<std::size_t> Section::find(BytesView service, BytesView id) const {
     const std::pair name(service, id);
-    const auto found =
-        std::partition_point(offsets_.begin(), offsets_.end(),
-                             [&](std::uint16_t offset) { return name_at(offset) < name; });
+    const auto found = std::ranges::partition_point(
+        offsets_, [&](std::uint16_t offset) { return name_at(offset) < name; });
     if (found == offsets_.end() || name_at(*found) != name)
         return std::nullopt;
     return static_cast<std::size_t>(found - offsets_.begin());

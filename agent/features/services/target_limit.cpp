@@ -44,10 +44,9 @@ bool IpNetwork::contains(const Endpoint& target) const {
 bool TargetLimit::permits(const Endpoint& target, const std::vector<Endpoint>& own) const {
     // A connection to a wildcard address goes to loopback.
     return target.is_loopback() || target.is_wildcard() ||
-           std::any_of(own.begin(), own.end(),
-                       [&](const Endpoint& each) { return each.same_host(target); }) ||
-           std::any_of(networks.begin(), networks.end(),
-                       [&](const IpNetwork& each) { return each.contains(target); });
+           std::ranges::any_of(own, [&](const Endpoint& each) { return each.same_host(target); }) ||
+           std::ranges::any_of(networks,
+                               [&](const IpNetwork& each) { return each.contains(target); });
 }
 
 }  // namespace muster::services

@@ -52,7 +52,7 @@ void keep_targets(std::vector<T>& instances, TierOf tier_of, IsSuspect is_suspec
     std::erase_if(instances, [&, best = best_tier()](const T& each) {
         return !is_healthy(tier_of(each), best);
     });
-    if (2 * std::count_if(instances.begin(), instances.end(), is_suspect) <= std::ssize(instances))
+    if (2 * std::ranges::count_if(instances, is_suspect) <= std::ssize(instances))
         std::erase_if(instances, is_suspect);
     std::erase_if(instances, [&, best = best_tier()](const T& each) {
         return is_backup(tier_of(each), best);

@@ -65,9 +65,7 @@ struct CheckedInstance {
     }
 
     bool is_passing(bool is_host_drained) const {
-        return !is_host_drained &&
-               std::all_of(checks.begin(), checks.end(),
-                           [](const HealthCheck& each) { return each.passing; });
+        return !is_host_drained && std::ranges::all_of(checks, &HealthCheck::passing);
     }
     std::string_view status(bool is_host_drained) const {
         if (is_host_drained || instance.in_maintenance)
@@ -122,9 +120,8 @@ http::Response local_health_response(const Query& query, std::vector<CheckedInst
                                                    (by_id ? "ID " : "name ") +
                                                    registry::excerpt(query.selection.name));
     }
-    const auto failing = std::find_if(all.begin(), all.end(), [&node](const CheckedInstance& each) {
-        return !each.is_passing(node.drained);
-    });
+    const auto failing = std::ranges::find_if(
+        all, [&node](const CheckedInstance& each) { return !each.is_passing(node.drained); });
     const int code = failing == all.end() ? 200 : http::unavailable;
     if (query.as_text) {
         return http::make_response(

@@ -62,8 +62,8 @@ void Instance::apply_tier(services::Tier best) {
 }
 
 const Catalog::Entry* Catalog::Service::find(std::uint64_t key) const {
-    const auto found = std::partition_point(entries.begin(), entries.end(),
-                                            [key](const Entry& each) { return each.key < key; });
+    const auto found =
+        std::ranges::partition_point(entries, [key](const Entry& each) { return each.key < key; });
     return found != entries.end() && found->key == key ? &*found : nullptr;
 }
 
@@ -109,8 +109,7 @@ bool Catalog::update_service(const Bytes& name, std::uint64_t next) {
     has_changed = has_changed || after.entries.size() != before.entries.size();
     if (!has_changed && after.entries.empty())
         return false;
-    std::sort(after.entries.begin(), after.entries.end(),
-              [](const Entry& a, const Entry& b) { return a.key < b.key; });
+    std::ranges::sort(after.entries, {}, &Entry::key);
     after.index = has_changed ? next : after.index;
     services_[name] = std::move(after);
     return has_changed;
@@ -119,7 +118,7 @@ bool Catalog::update_service(const Bytes& name, std::uint64_t next) {
 bool Catalog::update_nodes(std::uint64_t next) {
     std::set<BytesView> kept;
     for (const auto& [name, service] : services_)
-        kept.insert(service.kept_members.begin(), service.kept_members.end());
+        kept.insert_range(service.kept_members);
     std::set<BytesView> listed;
     bool has_changed = false;
     for (const services::RoutingTable::Member& member : table_->members) {
@@ -159,8 +158,7 @@ bool Catalog::update_node(const NodeSource& source, std::uint64_t next) {
 
 void Catalog::forget_vanished_services(std::uint64_t next) {
     const auto has_vanished = [](const auto& each) { return each.second.entries.empty(); };
-    if (std::cmp_greater(std::count_if(services_.begin(), services_.end(), has_vanished),
-                         max_vanished_services)) {
+    if (std::cmp_greater(std::ranges::count_if(services_, has_vanished), max_vanished_services)) {
         std::erase_if(services_, has_vanished);
         unknown_index_ = next;
     }
@@ -209,7 +207,7 @@ bool Catalog::is_loading(const Selection& selection) const {
     if (!selects_one_service(selection.route) || !catalog.incomplete().empty())
         return true;
     const std::vector<Ref> refs = catalog.candidates(services::service_name_for(selection.name));
-    return std::any_of(refs.begin(), refs.end(), [&](Ref ref) {
+    return std::ranges::any_of(refs, [&](Ref ref) {
         return ref.tier != services::Tier::Unusable && !catalog.is_described(ref);
     });
 }

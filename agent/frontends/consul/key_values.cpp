@@ -60,8 +60,8 @@ http::Response read_key_values(const Request& request, std::span<const api::KvEn
         return error_response(http::bad_request,
                               "add a key after /v1/kv/, or the parameter recurse");
     }
-    const auto first = std::partition_point(entries.begin(), entries.end(),
-                                            [key](const auto& each) { return each.key < key; });
+    const auto first =
+        std::ranges::partition_point(entries, [key](const auto& each) { return each.key < key; });
     const auto last = std::partition_point(first, entries.end(), [&](const auto& each) {
         return is_prefix ? each.key.starts_with(key) : each.key == key;
     });

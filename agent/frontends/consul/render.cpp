@@ -64,7 +64,7 @@ private:
         if (node_)
             return node.name == *node_;
         const auto& wanted = selection_.node_meta;
-        return std::all_of(wanted.begin(), wanted.end(), [&node](const auto& pair) {
+        return std::ranges::all_of(wanted, [&node](const auto& pair) {
             const auto found = node.meta.find(pair.first);
             return found != node.meta.end() && found->second == pair.second;
         });
@@ -75,9 +75,9 @@ private:
             return false;
         if (selection_.route == Route::HealthChecks)
             return true;
-        return std::all_of(selection_.tags.begin(), selection_.tags.end(), [&](const auto& wanted) {
-            return std::any_of(instance.tags.begin(), instance.tags.end(),
-                               [&](const Bytes& tag) { return format::keyword(tag) == wanted; });
+        return std::ranges::all_of(selection_.tags, [&](const auto& wanted) {
+            return std::ranges::any_of(
+                instance.tags, [&](const Bytes& tag) { return format::keyword(tag) == wanted; });
         });
     }
 
@@ -133,7 +133,7 @@ public:
     void add(CatalogRow row) {
         if (selection_.route == Route::CatalogServices) {
             const Instance& instance = row.instance->value;
-            tags_by_service_[instance.service].insert(instance.tags.begin(), instance.tags.end());
+            tags_by_service_[instance.service].insert_range(instance.tags);
         } else if (selection_.route == Route::CatalogNode) {
             node_rows_.push_back(std::move(row));
         } else {
@@ -274,10 +274,9 @@ private:
 Distances distances_from(BytesView near, const api::CoordinatesReply& coordinates) {
     const BytesView name = near == "_agent" ? BytesView(coordinates.self) : near;
     const auto& all = coordinates.all;
-    auto origin = std::find_if(all.begin(), all.end(),
-                               [name](const auto& each) { return each.name == name; });
+    auto origin = std::ranges::find_if(all, [name](const auto& each) { return each.name == name; });
     if (origin == all.end()) {
-        origin = std::find_if(all.begin(), all.end(), [name](const auto& each) {
+        origin = std::ranges::find_if(all, [name](const auto& each) {
             return format::keyword(each.name) == format::keyword(name);
         });
     }
@@ -302,8 +301,8 @@ std::string render_catalog(const Catalog& catalog, const Selection& selection,
         const auto found = distances.find(row.node->value.name);
         return found == distances.end() ? Duration::max() : found->second;
     };
-    std::stable_sort(rows.begin(), rows.end(),
-                     [&](const auto& a, const auto& b) { return distance_to(a) < distance_to(b); });
+    std::ranges::stable_sort(
+        rows, [&](const auto& a, const auto& b) { return distance_to(a) < distance_to(b); });
     for (CatalogRow& row : rows)
         writer.add(std::move(row));
     writer.finish();

@@ -91,7 +91,7 @@ Bytes MdnsService::announcement(const Endpoint& self) const {
 
 std::optional<Endpoint> MdnsService::read_peer(BytesView message) const {
     const std::vector<Record> records = parse_records(message);
-    const auto srv = std::find_if(records.begin(), records.end(), [this](const Record& record) {
+    const auto srv = std::ranges::find_if(records, [this](const Record& record) {
         // A TTL of 0 withdraws the record.
         return record.type == Type::Srv && record.ttl > 0 && is_subdomain(record.owner, service_);
     });

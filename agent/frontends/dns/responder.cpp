@@ -162,8 +162,8 @@ void Responder::add_srv_records(std::vector<Zone::Target> targets, ResponseBuild
             return;
         names.emplace_back(target.endpoint, *offset + name_offset);
     }
-    std::sort(names.begin(), names.end(),
-              [](const auto& a, const auto& b) { return a.first.ip() < b.first.ip(); });
+    std::ranges::sort(names,
+                      [](const auto& a, const auto& b) { return a.first.ip() < b.first.ip(); });
     BytesView previous;
     for (const auto& [address, offset] : names) {
         if (std::exchange(previous, address.ip()) == address.ip())

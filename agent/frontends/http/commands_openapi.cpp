@@ -85,7 +85,7 @@ std::string reply_schema(const api::FieldType& type) {
         R"("Seq":{"type":"integer"},"Error":{"type":"string"},"Code":{"type":"string"})";
     // command_response() can add a warning about the request. Some tables already have that key.
     const auto is_warning = [](const auto& field) { return field.key == "Warning"; };
-    if (std::none_of(fields.begin(), fields.end(), is_warning))
+    if (std::ranges::none_of(fields, is_warning))
         add_json_object(common, "Warning", R"("type":"string")");
     return record_schema(fields, std::move(common));
 }

@@ -32,8 +32,7 @@ Result<void> set_status(const Argument& argument, MembersQuery& query) {
     static constexpr std::array statuses{"alive", "suspect", "leaving", "left", "failed"};
     query.statuses = format::split_list(format::keyword(argument.value));
     const auto is_known = [](const Bytes& status) { return is_in(status, statuses); };
-    if (query.statuses.empty() ||
-        !std::all_of(query.statuses.begin(), query.statuses.end(), is_known)) {
+    if (query.statuses.empty() || !std::ranges::all_of(query.statuses, is_known)) {
         return Error{"expected alive, suspect, leaving, left or failed, got '" + argument.value +
                      "'"};
     }
@@ -67,7 +66,7 @@ Result<void> set_instance_tags(const Argument& argument, Query& query) {
 // A '+' in a parameter's name is either itself or, from a form encoder, a space.
 bool has_tag(const api::MemberInfo& member, Bytes key, const Bytes& value) {
     if (!member.tags.contains(key))
-        std::replace(key.begin(), key.end(), '+', ' ');
+        std::ranges::replace(key, '+', ' ');
     const auto found = member.tags.find(key);
     return found != member.tags.end() && found->second == value;
 }
@@ -77,11 +76,10 @@ bool matches_query(const api::MemberInfo& member, const MembersQuery& query) {
         return member.shown_status().text == status || member.status.text == status;
     };
     return (query.name.empty() || member.name == query.name) &&
-           (query.statuses.empty() ||
-            std::any_of(query.statuses.begin(), query.statuses.end(), has_status)) &&
+           (query.statuses.empty() || std::ranges::any_of(query.statuses, has_status)) &&
            (!query.drained.has_value() || cluster::is_drained(member.tags) == *query.drained) &&
-           std::all_of(query.tags.begin(), query.tags.end(),
-                       [&](const auto& tag) { return has_tag(member, tag.first, tag.second); });
+           std::ranges::all_of(
+               query.tags, [&](const auto& tag) { return has_tag(member, tag.first, tag.second); });
 }
 
 template <api::RangeEnd End>
@@ -166,7 +164,7 @@ Result<std::size_t> find_param(const std::string& name, const std::vector<std::s
     const std::string_view key = name.starts_with(tag_prefix)    ? any_tag
                                  : name.starts_with(meta_prefix) ? any_meta
                                                                  : name;
-    if (const auto found = std::find(known.begin(), known.end(), key); found != known.end())
+    if (const auto found = std::ranges::find(known, key); found != known.end())
         return static_cast<std::size_t>(found - known.begin());
     std::string hint = known.empty() ? "" : "valid parameters: " + join(known);
     if (const std::string closest = format::closest_match(name, known); !closest.empty())
@@ -299,8 +297,9 @@ api::MembersReply filter_members(const api::MembersReply& all, const MembersQuer
     api::MembersReply filtered;
     filtered.index = all.index;
     filtered.past = all.past;
-    std::copy_if(all.members.begin(), all.members.end(), std::back_inserter(filtered.members),
-                 [&](const api::MemberInfo& member) { return matches_query(member, query); });
+    std::ranges::copy_if(
+        all.members, std::back_inserter(filtered.members),
+        [&](const api::MemberInfo& member) { return matches_query(member, query); });
     return filtered;
 }
 
@@ -312,7 +311,7 @@ bool is_allowed_host(std::string_view host, const std::vector<std::string>& name
     if (Endpoint::parse(host, 1))
         return true;
     const std::string name = format::keyword(host.substr(0, host.rfind(':')));
-    return name == "localhost" || std::any_of(names.begin(), names.end(), [&](const auto& each) {
+    return name == "localhost" || std::ranges::any_of(names, [&](const auto& each) {
                return format::keyword(each) == name;
            });
 }

@@ -64,7 +64,7 @@ Result<api::ServicesReply> filter_services(const api::ServicesReply& all,
     // A query can also ask for unhealthy instances, and repeat a tag's key.
     std::erase_if(reply->instances, [&query](const api::InstanceInfo& instance) {
         return query.healthy.value_or(instance.healthy) != instance.healthy ||
-               std::any_of(query.tags.begin(), query.tags.end(), [&](const auto& tag) {
+               std::ranges::any_of(query.tags, [&](const auto& tag) {
                    return tag_value(instance, tag.first) != tag.second;
                });
     });

@@ -18,7 +18,7 @@ std::string request_path(BytesView text) {
 }
 
 void add_basic_authorization(BytesView credentials, services::HttpHeaders& headers) {
-    if (std::any_of(headers.begin(), headers.end(), [](const auto& each) {
+    if (std::ranges::any_of(headers, [](const auto& each) {
             return format::keyword(each.first) == "authorization";
         })) {
         return;

@@ -21,8 +21,7 @@ struct Config {
 // Fails unless an HTTP header can carry `token`. The error does not quote it.
 inline Result<void> validate_token(std::string_view token) {
     if (token.empty() || token.size() > 1024 ||
-        std::any_of(token.begin(), token.end(),
-                    [](unsigned char c) { return c < ' ' || c > '~'; })) {
+        std::ranges::any_of(token, [](unsigned char c) { return c < ' ' || c > '~'; })) {
         return Error{"the token must be one line of 1 to 1024 printable ASCII characters"};
     }
     return {};

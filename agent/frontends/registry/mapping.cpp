@@ -51,7 +51,7 @@ Result<void> set_instance_address(BytesView text, Spec& spec) {
 Result<void> set_http_request(const api::RegisteredCheck& check, CheckSpec& out) {
     out.kind = CheckKind::Http;
     out.follows_redirects = !check.disable_redirects;
-    out.headers.assign(check.headers.begin(), check.headers.end());
+    out.headers.assign_range(check.headers);
     if (auto result = set_url(format::trim(check.http), out); !result)
         return result;
     if (!check.method.empty())
@@ -78,10 +78,8 @@ Result<void> add_checks(const api::Registration& registration, Spec& spec) {
     for (api::RegisteredCheck& check : identified_checks(registration)) {
         if (check.name.empty())
             check.name = "Service '" + registration.name + "' check";
-        if (std::any_of(spec.checks.begin(), spec.checks.end(),
-                        [&check](const CheckSpec& each) { return each.id == check.id; })) {
+        if (std::ranges::contains(spec.checks, check.id, &CheckSpec::id))
             return Error{"two checks have the CheckID " + excerpt(check.id)};
-        }
         Result<CheckSpec> mapped = to_check_spec(check);
         if (!mapped)
             return Error{"check " + excerpt(check.id) + ": " + mapped.error().text};
@@ -106,8 +104,8 @@ std::vector<api::RegisteredCheck> identified_checks(const api::Registration& reg
 std::vector<api::RegisteredCheck> merge_checks(std::vector<api::RegisteredCheck> before,
                                                const std::vector<api::RegisteredCheck>& added) {
     for (const api::RegisteredCheck& check : added) {
-        const auto same = std::find_if(before.begin(), before.end(),
-                                       [&check](const auto& each) { return each.id == check.id; });
+        const auto same = std::ranges::find_if(
+            before, [&check](const auto& each) { return each.id == check.id; });
         if (same != before.end())
             *same = check;
         else
@@ -135,7 +133,7 @@ Result<void> set_schedule(const api::RegisteredCheck& check, CheckSpec& out) {
 
 Result<CheckSpec> to_check_spec(const api::RegisteredCheck& check) {
     const bool kinds[] = {!check.http.empty(), !check.tcp.empty(), check.ttl > Duration::zero()};
-    if (std::count(std::begin(kinds), std::end(kinds), true) != 1)
+    if (std::ranges::count(kinds, true) != 1)
         return Error{"it needs exactly one of HTTP, TCP and TTL"};
     if (std::max({check.id.size(), check.name.size(), check.notes.size()}) > max_check_text_size) {
         return Error{fmt::format("CheckID, Name and Notes can have at most {} bytes each",

@@ -22,10 +22,10 @@ std::string fold_key(std::string_view key) {
 
 bool has_content(const api::Value& value) {
     if (const api::Value::List* const list = value.list())
-        return std::any_of(list->begin(), list->end(), has_content);
+        return std::ranges::any_of(*list, has_content);
     if (const api::Value::Map* const map = value.map()) {
         // An empty sidecar_service asks for a sidecar with default settings.
-        return std::any_of(map->begin(), map->end(), [](const api::Value::Field& each) {
+        return std::ranges::any_of(*map, [](const api::Value::Field& each) {
             return has_content(each.value) ||
                    (each.value.map() != nullptr && fold_key(each.key) == "sidecarservice");
         });
@@ -177,7 +177,7 @@ std::vector<std::string> ObjectReader::unknown_keys() const {
     std::vector<std::string> phrases;
     for (const Member& member : members_) {
         if (phrases.size() == max_unknown_keys || !has_content(member.field->value) ||
-            std::count(known_.begin(), known_.end(), member.folded_key) > 0) {
+            std::ranges::count(known_, member.folded_key) > 0) {
             continue;
         }
         const std::string closest = format::closest_match(member.folded_key, known_);

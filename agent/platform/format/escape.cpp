@@ -163,7 +163,7 @@ std::optional<Bytes> decode_base64(std::string_view text) {
 }
 
 std::string printable(BytesView bytes) {
-    std::string out(bytes.begin(), std::find_if_not(bytes.begin(), bytes.end(), is_plain));
+    std::string out(bytes.begin(), std::ranges::find_if_not(bytes, is_plain));
     for (std::size_t at = out.size(); at < bytes.size();) {
         const std::size_t length = utf8_length(bytes, at);
         const BytesView character = bytes.substr(at, length == 0 ? 1 : length);

@@ -19,7 +19,7 @@ re2::StringPiece piece(BytesView bytes) {
 }
 
 bool is_ascii(BytesView bytes) {
-    return std::all_of(bytes.begin(), bytes.end(), [](char c) { return octet(c) < 0x80; });
+    return std::ranges::all_of(bytes, [](char c) { return octet(c) < 0x80; });
 }
 
 }  // namespace

@@ -57,7 +57,7 @@ Result<void> check_has_value(const std::vector<std::string>& arguments, const st
                              const std::vector<std::string>& values) {
     // Given `--option=` with nothing after the equals sign, CLI11 uses the next argument as the
     // value.
-    const auto options_end = std::find(arguments.begin(), arguments.end(), "--");
+    const auto options_end = std::ranges::find(arguments, "--");
     if (!values.empty() && std::find(arguments.begin(), options_end, option + "=") != options_end)
         return Error{option + "= has no value (check for an empty shell variable)"};
     for (const std::string& value : values) {

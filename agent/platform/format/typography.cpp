@@ -26,7 +26,7 @@ std::size_t leading_size(std::string_view text, std::span<const std::string_view
 }  // namespace
 
 bool has_curly_quote(std::string_view text) {
-    return std::any_of(curly_quotes.begin(), curly_quotes.end(), [&](std::string_view quote) {
+    return std::ranges::any_of(curly_quotes, [&](std::string_view quote) {
         return text.find(quote) != std::string_view::npos;
     });
 }

@@ -20,8 +20,8 @@ bool same_address(const Endpoint& a, const Endpoint& b) {
 
 std::vector<Endpoint> ips_of(const std::vector<HostAddress>& addresses) {
     std::vector<Endpoint> ips(addresses.size());
-    std::transform(addresses.begin(), addresses.end(), ips.begin(),
-                   [](const HostAddress& address) { return address.ip; });
+    std::ranges::transform(addresses, ips.begin(),
+                           [](const HostAddress& address) { return address.ip; });
     return ips;
 }
 
@@ -43,8 +43,8 @@ AdvertiseFacts AdvertiseAddress::facts() const {
     AdvertiseFacts facts;
     facts.bind = bind_;
     facts.configured = configured_;
-    facts.has_remote_seeds = std::any_of(seeds_.begin(), seeds_.end(),
-                                         [](const Endpoint& seed) { return !seed.is_loopback(); });
+    facts.has_remote_seeds =
+        std::ranges::any_of(seeds_, [](const Endpoint& seed) { return !seed.is_loopback(); });
     facts.remembered = remembered_;
     facts.may_await = may_await_;
     if (is_automatic() || may_await_)
@@ -124,7 +124,7 @@ void AdvertiseAddress::set_members(const std::vector<KnownMember>& members) {
             break;
         // A member on this host says nothing about the network.
         const auto is_local = [&](const Endpoint& ip) { return same_address(ip, member.endpoint); };
-        if (member.endpoint.is_loopback() || std::any_of(own.begin(), own.end(), is_local))
+        if (member.endpoint.is_loopback() || std::ranges::any_of(own, is_local))
             continue;
         members_.push_back(member.endpoint.plain());
         has_live = member.is_live;
@@ -149,16 +149,15 @@ bool AdvertiseAddress::is_self(const Endpoint& endpoint) const {
 std::vector<Endpoint> AdvertiseAddress::exclude_self(const std::vector<Endpoint>& seed,
                                                      bool is_name) const {
     std::vector<Endpoint> others;
-    std::copy_if(seed.begin(), seed.end(), std::back_inserter(others),
-                 [this](const Endpoint& endpoint) { return !is_self(endpoint); });
+    std::ranges::copy_if(seed, std::back_inserter(others),
+                         [this](const Endpoint& endpoint) { return !is_self(endpoint); });
     if (!is_name || bind_.is_wildcard() || bind_.is_loopback())
         return others;
     const bool is_local = others.size() < seed.size();
     const std::vector<Endpoint> own = is_local ? own_addresses() : std::vector<Endpoint>();
     std::erase_if(others, [&](const Endpoint& endpoint) {
         return endpoint.port() == bind_.port() &&
-               (endpoint.is_loopback() ||
-                std::any_of(own.begin(), own.end(), [&](const Endpoint& address) {
+               (endpoint.is_loopback() || std::ranges::any_of(own, [&](const Endpoint& address) {
                     return same_address(address, endpoint);
                 }));
     });
@@ -182,7 +181,7 @@ bool AdvertiseAddress::is_bound(const Endpoint& endpoint, const std::vector<Endp
     const Endpoint plain = endpoint.plain();
     if (!bind_.is_wildcard() || plain.port() != bind_.port())
         return plain == bind_.plain();
-    return plain.is_loopback() || std::any_of(own.begin(), own.end(), [&](const Endpoint& address) {
+    return plain.is_loopback() || std::ranges::any_of(own, [&](const Endpoint& address) {
                return same_address(address, plain);
            });
 }

@@ -11,8 +11,8 @@ namespace muster::net {
 namespace {
 
 bool has_any_prefix(std::string_view name, std::initializer_list<std::string_view> prefixes) {
-    return std::any_of(prefixes.begin(), prefixes.end(),
-                       [name](std::string_view prefix) { return name.starts_with(prefix); });
+    return std::ranges::any_of(
+        prefixes, [name](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
 // The kernel does not distinguish these from a bridge such as br0 that carries the host's own
@@ -40,7 +40,7 @@ bool is_host_prefix(const HostAddress& address) {
 // Returns true if the address was added to a subnet in which its device has a primary address, as
 // keepalived and Pacemaker do. `address` is an element of `all`.
 bool is_secondary(const HostAddress& address, std::span<const HostAddress> all) {
-    return std::any_of(all.begin(), all.end(), [&](const HostAddress& other) {
+    return std::ranges::any_of(all, [&](const HostAddress& other) {
         return other.device() == address.device() && other.kind == HostAddress::Kind::Stable &&
                other.contains(address.ip) && !is_host_prefix(other) &&
                (is_host_prefix(address) || (address.ip.is_ipv4() && &other < &address));
@@ -83,9 +83,8 @@ void classify(std::span<HostAddress> addresses) {
 }
 
 const HostAddress* find_address(std::span<const HostAddress> addresses, const Endpoint& address) {
-    const auto found =
-        std::find_if(addresses.begin(), addresses.end(),
-                     [&](const HostAddress& each) { return each.ip.same_host(address); });
+    const auto found = std::ranges::find_if(
+        addresses, [&](const HostAddress& each) { return each.ip.same_host(address); });
     return found == addresses.end() ? nullptr : &*found;
 }
 

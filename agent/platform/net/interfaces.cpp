@@ -89,10 +89,9 @@ void apply_address_message(BytesView message, std::vector<HostAddress>& addresse
         else if (attribute.rta_type == IFA_LABEL)
             label = value.substr(0, value.find('\0'));
     }
-    const auto address =
-        std::find_if(addresses.begin(), addresses.end(), [&](const HostAddress& each) {
-            return each.ip.ip() == ip && (label.empty() || each.interface == label);
-        });
+    const auto address = std::ranges::find_if(addresses, [&](const HostAddress& each) {
+        return each.ip.ip() == ip && (label.empty() || each.interface == label);
+    });
     if (address == addresses.end() || address->ip.is_loopback())
         return;
     // The same bits have other meanings in IPv4.

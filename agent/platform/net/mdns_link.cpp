@@ -33,13 +33,13 @@ std::vector<HostAddress> choose_mdns_links(std::vector<HostAddress> own, const E
         return !address.ip.is_loopback() && (address.ip.is_ipv4() || !bind.is_ipv4()) &&
                (address.kind <= HostAddress::Kind::Temporary || address.ip.same_host(advertised));
     };
-    std::stable_sort(own.begin(), own.end(), [&](const HostAddress& a, const HostAddress& b) {
+    std::ranges::stable_sort(own, [&](const HostAddress& a, const HostAddress& b) {
         return std::pair(!a.ip.same_host(advertised), a.kind) <
                std::pair(!b.ip.same_host(advertised), b.kind);
     });
     std::vector<HostAddress> links;
     for (const HostAddress& address : own) {
-        const bool is_new = std::none_of(links.begin(), links.end(), [&](const HostAddress& link) {
+        const bool is_new = std::ranges::none_of(links, [&](const HostAddress& link) {
             return link.device() == address.device() && link.ip.is_ipv4() == address.ip.is_ipv4();
         });
         if (is_new && address.has_carrier && is_wanted(address) && links.size() < max_mdns_links)

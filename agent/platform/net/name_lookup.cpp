@@ -143,9 +143,7 @@ Result<std::vector<SrvRecord>> parse_srv_response(BytesView response) {
     }
     if (!reader.ok())
         return malformed;
-    std::stable_sort(records.begin(), records.end(), [](const SrvRecord& a, const SrvRecord& b) {
-        return a.priority < b.priority;
-    });
+    std::ranges::stable_sort(records, {}, &SrvRecord::priority);
     records.resize(std::min(records.size(), max_srv_records));
     return records;
 }

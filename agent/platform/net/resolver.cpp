@@ -20,8 +20,7 @@ namespace {
 Result<std::vector<Endpoint>> usable_addresses(std::vector<Endpoint> addresses,
                                                const AddressFamilies& families) {
     const bool ipv4_suffices =
-        families.prefer_ipv4 &&
-        std::any_of(addresses.begin(), addresses.end(), [](const Endpoint& address) {
+        families.prefer_ipv4 && std::ranges::any_of(addresses, [](const Endpoint& address) {
             return address.is_ipv4() && source_toward(address);
         });
     std::erase_if(addresses, [&](const Endpoint& address) {

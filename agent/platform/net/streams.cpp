@@ -138,12 +138,12 @@ void Streams::Impl::evict_if_full() {
     if (inbound < config.max_inbound)
         return;
     // Ids increase, so the first idle stream is the one that has waited longest.
-    const auto idle = std::find_if(connections.begin(), connections.end(), [](const auto& entry) {
+    const auto idle = std::ranges::find_if(connections, [](const auto& entry) {
         return entry.first.inbound && (entry.second->phase() == Phase::Reading ||
                                        entry.second->phase() == Phase::Lingering);
     });
-    const auto oldest = std::find_if(connections.begin(), connections.end(),
-                                     [](const auto& entry) { return entry.first.inbound; });
+    const auto oldest =
+        std::ranges::find_if(connections, [](const auto& entry) { return entry.first.inbound; });
     ++counters.evicted;
     drop(idle != connections.end() ? *idle->second : *oldest->second);
 }

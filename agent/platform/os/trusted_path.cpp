@@ -66,7 +66,7 @@ Result<void> check_trusted_path(const std::string& path, uid_t user) {
             return {};
         if (S_ISLNK(file.st_mode)) {
             const fs::path target = fs::read_symlink(name, error);
-            rest.insert(rest.begin(), target.begin(), target.end());
+            rest.insert_range(rest.begin(), target);
             if (++links > max_followed_links)
                 error = std::make_error_code(std::errc::too_many_symbolic_link_levels);
             continue;

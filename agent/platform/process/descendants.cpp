@@ -163,7 +163,7 @@ std::vector<pid_t> groups_below(pid_t leader) {
         if (is_muster(pids[next]))
             continue;
         const std::vector<pid_t> children = children_of(pids[next]);
-        pids.insert(pids.end(), children.begin(), children.end());
+        pids.append_range(children);
     }
     return groups;
 }

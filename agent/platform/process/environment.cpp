@@ -17,8 +17,7 @@ bool is_inheritable(std::string_view name, bool inherit_serf) {
         "LISTEN_PID",    "LISTEN_FDNAMES", "CREDENTIALS_DIRECTORY"};
     if (name.starts_with("SERF_"))
         return inherit_serf;
-    return !name.starts_with("MUSTER_") &&
-           std::count(std::begin(systemd_variables), std::end(systemd_variables), name) == 0;
+    return !name.starts_with("MUSTER_") && std::ranges::count(systemd_variables, name) == 0;
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ KillSwitch::~KillSwitch() {
 }
 
 bool KillSwitch::arm(pid_t target) const {
-    return std::all_of(std::begin(ends_), std::end(ends_), [&](int end) {
+    return std::ranges::all_of(ends_, [&](int end) {
         return fcntl(end, F_SETOWN, target) == 0 && fcntl(end, F_SETSIG, SIGKILL) == 0 &&
                fcntl(end, F_SETFL, O_ASYNC) == 0;
     });

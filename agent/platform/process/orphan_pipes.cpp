@@ -48,9 +48,8 @@ void OrphanPipes::on_readable(TimePoint now) {
     const int count = epoll_wait(epoll_.get(), events, 16, 0);
     for (int i = 0; i < count; ++i) {
         const int ready = events[i].data.fd;
-        const auto output =
-            std::find_if(outputs_.begin(), outputs_.end(),
-                         [ready](const Output& each) { return each.pipe.get() == ready; });
+        const auto output = std::ranges::find_if(
+            outputs_, [ready](const Output& each) { return each.pipe.get() == ready; });
         if (output == outputs_.end())
             continue;
         char discarded[pipe_capacity];

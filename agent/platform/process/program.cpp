@@ -122,8 +122,7 @@ Result<Program> Program::prepare(std::vector<std::string> arguments,
     program.envp_ = pointers(program.environment_);
     static char shell[] = "/bin/sh";
     program.shell_argv_ = {shell};
-    program.shell_argv_.insert(program.shell_argv_.end(), program.argv_.begin(),
-                               program.argv_.end());
+    program.shell_argv_.append_range(program.argv_);
     return program;
 }
 
@@ -141,7 +140,7 @@ int Program::check_executable() const {
 // The rest of this file may use only calls that are safe between fork() and exec.
 
 bool Program::has_crlf_shebang() const {
-    const auto path = std::find_if(paths_.begin(), paths_.end(), is_executable_file);
+    const auto path = std::ranges::find_if(paths_, is_executable_file);
     const int file = path == paths_.end() ? -1 : open(path->c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0)
         return false;
@@ -187,7 +186,7 @@ std::string_view Program::hint(int error) const {
         return " (check that it is a file that this user can execute)";
     if (error == ENOENT && has_crlf_shebang())
         return " (the script has CRLF line ends: convert it with dos2unix)";
-    if (error == ENOENT && std::any_of(paths_.begin(), paths_.end(), is_executable_file))
+    if (error == ENOENT && std::ranges::any_of(paths_, is_executable_file))
         return " (the file exists, but its interpreter does not)";
     return "";
 }

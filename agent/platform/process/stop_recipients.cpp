@@ -123,7 +123,7 @@ bool starts_background_job(pid_t child, pid_t shell, std::vector<pid_t> siblings
         return true;
     // bash does not replace the input of a pipeline, so its next command is the second sign.
     const std::vector<pid_t> readers = take_readers(siblings, child);
-    return !ignores(shell, SIGINT) && std::any_of(readers.begin(), readers.end(), [](pid_t pid) {
+    return !ignores(shell, SIGINT) && std::ranges::any_of(readers, [](pid_t pid) {
         return ignores(pid, SIGINT) && ignores(pid, SIGQUIT);
     });
 }
@@ -138,7 +138,7 @@ std::vector<pid_t> take_background(std::vector<pid_t>& children, pid_t shell) {
         std::erase(children, job);
     for (std::size_t next = 0; next < jobs.size(); ++next) {
         const std::vector<pid_t> readers = take_readers(children, jobs[next]);
-        jobs.insert(jobs.end(), readers.begin(), readers.end());
+        jobs.append_range(readers);
     }
     return jobs;
 }
@@ -154,9 +154,9 @@ StopPlan walk_shells(pid_t main, std::optional<int> signal) {
         take_readers(children, parent);
         if (signal && catches(parent, *signal)) {
             const std::vector<pid_t> jobs = take_background(children, parent);
-            plan.left_to_trap.insert(plan.left_to_trap.end(), jobs.begin(), jobs.end());
+            plan.left_to_trap.append_range(jobs);
         }
-        plan.immediate.insert(plan.immediate.end(), children.begin(), children.end());
+        plan.immediate.append_range(children);
     }
     return plan;
 }

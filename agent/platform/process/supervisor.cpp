@@ -74,9 +74,9 @@ std::vector<std::string> environment_of(const SupervisedCommand& command) {
     std::vector<std::string> all;
     for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable) {
         const std::string_view text = *variable;
-        const bool replaced =
-            std::any_of(command.environment.begin(), command.environment.end(),
-                        [&](const auto& added) { return text.starts_with(added.first + "="); });
+        const bool replaced = std::ranges::any_of(command.environment, [&](const auto& added) {
+            return text.starts_with(added.first + "=");
+        });
         if (!replaced)
             all.emplace_back(text);
     }
@@ -358,7 +358,7 @@ private:
         const std::vector<pid_t> pids = own_descendants();
         // A process that exits during the scan can hide its children. It still counts, as a zombie
         // or as an error, so the next scan decides.
-        return std::any_of(pids.begin(), pids.end(), [this](pid_t pid) {
+        return std::ranges::any_of(pids, [this](pid_t pid) {
             const pid_t session = getsid(pid);
             return session < 0 || session == session_ || session == main_;
         });
@@ -416,7 +416,7 @@ private:
         for (std::size_t next = 0; next < pids.size(); ++next) {
             if (!asked_to_stop_.contains(pids[next])) {
                 const std::vector<pid_t> children = children_of(pids[next]);
-                pids.insert(pids.end(), children.begin(), children.end());
+                pids.append_range(children);
             }
         }
         for (const pid_t pid : pids)

@@ -79,8 +79,7 @@ Result<http::Server::Descriptors> HttpFrontend::connect_reads(api::Server& api_s
             return connection.error();
         connections.push_back(*std::move(connection));
     }
-    std::transform(connections.begin(), connections.end(), descriptors.begin(),
-                   std::mem_fn(&os::Descriptor::release));
+    std::ranges::transform(connections, descriptors.begin(), std::mem_fn(&os::Descriptor::release));
     return descriptors;
 }
 

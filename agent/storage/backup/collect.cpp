@@ -55,7 +55,7 @@ Result<std::vector<std::string>> add_remaining_files(const std::string& director
     }
     if (error)
         return Error{"cannot list " + directory + ": " + error.message()};
-    std::sort(unknown.begin(), unknown.end());
+    std::ranges::sort(unknown);
     return unknown;
 }
 

@@ -47,7 +47,7 @@ bool record_hooks(Database& db, const Batch& batch, const HookCountMap& hook_cou
     Statement trim(db.get(),
                    "DELETE FROM hooks WHERE hook IN (SELECT hook FROM hooks WHERE removed NOTNULL"
                    " ORDER BY removed DESC LIMIT -1 OFFSET ?1)");
-    return !configured.failed() && std::all_of(names.begin(), names.end(), record) &&
+    return !configured.failed() && std::ranges::all_of(names, record) &&
            trim.bind(1, max_removed_hooks).run();
 }
 
@@ -61,7 +61,7 @@ bool expire_letters(Database& db, const Batch& batch, HookCountMap& hook_counts)
     if (const auto exists = has_table(db, "hooks"); exists != true)
         return exists.has_value();
     const std::int64_t limit = batch.wall_ns - Duration(history::removed_letters_lifetime).count();
-    return std::all_of(removed.begin(), removed.end(), [&](const std::string& hook) {
+    return std::ranges::all_of(removed, [&](const std::string& hook) {
         Statement recent(
             db.get(), "SELECT 1 FROM hooks WHERE hook = ?1 AND (removed ISNULL OR removed > ?2)");
         return recent.bind(1, hook).bind(2, limit).step() ||

@@ -28,9 +28,9 @@ bool JobEventCache::read(store::Database& db, const history::Extent& retained,
         const auto replaces = [&](const history::Change& each) {
             return each.kind == event.kind && each.subject == event.subject;
         };
-        return event.seq < retained.oldest || std::any_of(later.begin(), later.end(), replaces);
+        return event.seq < retained.oldest || std::ranges::any_of(later, replaces);
     });
-    events_.insert(events_.end(), later.begin(), later.end());
+    events_.append_range(later);
     if (events_.size() > history::max_page_size)
         events_.erase(events_.begin(), events_.end() - history::max_page_size);
     out = events_;

@@ -187,7 +187,7 @@ private:
                 return false;
             }
         }
-        return std::all_of(changes.begin(), changes.end(), [&](const Change& change) {
+        return std::ranges::all_of(changes, [&](const Change& change) {
             return add_replay(outcome.hook, change, counts);
         });
     }
@@ -291,9 +291,8 @@ bool apply_outcomes(Database& db, const std::vector<history::DeliveryOutcome>& o
     if (outcomes.empty())
         return true;
     OutcomeWriter writer(db, routes, hook_counts, put);
-    return std::all_of(
-        outcomes.begin(), outcomes.end(),
-        [&](const history::DeliveryOutcome& outcome) { return writer.apply(outcome); });
+    return std::ranges::all_of(
+        outcomes, [&](const history::DeliveryOutcome& outcome) { return writer.apply(outcome); });
 }
 
 DeliveryWriter::DeliveryWriter(Database& db, const history::HookRoutes* routes,
@@ -312,7 +311,7 @@ bool DeliveryWriter::add_for_matching(const Change& change) {
         return slot.route->keeps_call_log ||
                (slot.route->needs_service_ups && change.kind == history::Kind::ServiceUp);
     };
-    if (std::any_of(slots_.begin(), slots_.end(), needs_change))
+    if (std::ranges::any_of(slots_, needs_change))
         put_.changes.push_back(change);
     for (Slot& slot : slots_) {
         if (!slot.route->matches(change))

@@ -25,8 +25,8 @@ bool write_registrations(Database& db, const Snapshot& snapshot) {
         return false;
     }
     Statement row(db.get(), "INSERT INTO registrations (json) VALUES (?1)");
-    return std::all_of(snapshot.registrations->begin(), snapshot.registrations->end(),
-                       [&row](const Bytes& json) { return row.bind(1, json).run(); });
+    return std::ranges::all_of(*snapshot.registrations,
+                               [&row](const Bytes& json) { return row.bind(1, json).run(); });
 }
 
 }  // namespace muster::store

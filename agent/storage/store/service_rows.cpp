@@ -163,7 +163,7 @@ bool write_checks(Database& db, const std::vector<SavedInstance>& instances) {
     Statement row(
         db.get(),
         "INSERT INTO service_checks VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)");
-    return std::all_of(instances.begin(), instances.end(), [&row](const SavedInstance& each) {
+    return std::ranges::all_of(instances, [&row](const SavedInstance& each) {
         const Bytes tag = each.tag.name.tag_name();
         const Bytes value = each.tag.value();
         row.bind(1, tag).bind(2, value);

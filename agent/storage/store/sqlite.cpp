@@ -76,7 +76,7 @@ Statement::Statement(sqlite3* db, const char* sql) {
 }
 
 Statement::Statement(Database& db, const char* sql) : code_(SQLITE_OK) {
-    const auto cached = std::find_if(db.cached_.begin(), db.cached_.end(), [&](const auto& each) {
+    const auto cached = std::ranges::find_if(db.cached_, [&](const auto& each) {
         return std::strcmp(sqlite3_sql(each.get()), sql) == 0;
     });
     if (cached != db.cached_.end()) {

@@ -64,8 +64,8 @@ private:
     }
 
     bool is_voter(BytesView name) const {
-        return std::any_of(election_.voters.begin(), election_.voters.end(),
-                           [&](const auto& voter) { return voter.name == name; });
+        return std::ranges::any_of(election_.voters,
+                                   [&](const auto& voter) { return voter.name == name; });
     }
 
     Result<void> check_name() const {
@@ -75,10 +75,8 @@ private:
         const auto was_invited = [&](const hosts::List& list) {
             return list.contents.counter(name) > 0;
         };
-        if (name.empty() || is_member_ ||
-            std::any_of(admin_.lists().begin(), admin_.lists().end(), was_invited)) {
+        if (name.empty() || is_member_ || std::ranges::any_of(admin_.lists(), was_invited))
             return {};
-        }
         return Error{"no host named '" + name +
                      "' was ever invited, or is a member (see `muster hosts`; to lock out every "
                      "host that is not invited, run `muster keys rotate`)"};
@@ -89,8 +87,8 @@ private:
         const auto can_return = [this](const api::LeaderReply::Voter& voter) {
             return voter.name != change_.evicted && !admin_.contents().is_evicted(voter.name);
         };
-        const auto others = static_cast<std::uint64_t>(
-            std::count_if(election_.voters.begin(), election_.voters.end(), can_return));
+        const auto others =
+            static_cast<std::uint64_t>(std::ranges::count_if(election_.voters, can_return));
         return others >= election_.needed;
     }
 
@@ -115,8 +113,8 @@ private:
         const auto stays = [&](const api::LeaderReply::Voter& voter) {
             return voter.reachable && voter.name != change_.evicted && !is_in(voter.name, cut_off);
         };
-        const auto left = static_cast<std::uint64_t>(
-            std::count_if(election_.voters.begin(), election_.voters.end(), stays));
+        const auto left =
+            static_cast<std::uint64_t>(std::ranges::count_if(election_.voters, stays));
         if (left < election_.needed && election_.reachable >= election_.needed) {
             all.push_back("only " + std::to_string(left) + " of " +
                           std::to_string(election_.voters.size()) +
@@ -163,7 +161,7 @@ private:
         };
         return (change_.evicted.empty() ? !has_published_
                                         : admin_.contents().counter(change_.evicted) == 0) ||
-               std::any_of(admin_.lists().begin(), admin_.lists().end(), adds_eviction);
+               std::ranges::any_of(admin_.lists(), adds_eviction);
     }
 
     std::vector<Bytes> unconfirmed(bool only_reachable) const {
@@ -291,8 +289,8 @@ ExitStatus KeyChange::run(const Context& context, Client& client) const {
     const Result<api::MembersReply> members = client.members();
     if (!members)
         return context.fail(members.error());
-    const bool is_member = std::any_of(members->members.begin(), members->members.end(),
-                                       [this](const auto& each) { return each.name == evicted; });
+    const bool is_member = std::ranges::any_of(
+        members->members, [this](const auto& each) { return each.name == evicted; });
     // An agent without an election has no voters to warn about.
     const Result<api::Outcome<api::LeaderReply>> election = client.exchange(commands::leader);
     api::LeaderReply voters = election ? election->reply : api::LeaderReply();

@@ -55,7 +55,7 @@ bool must_have_key(const api::HostInfo& host) {
 }
 
 bool all_have_key(const api::HostsReply& reply) {
-    return std::all_of(reply.hosts.begin(), reply.hosts.end(), [&](const api::HostInfo& host) {
+    return std::ranges::all_of(reply.hosts, [&](const api::HostInfo& host) {
         return !must_have_key(host) || (host.answered && host.key == reply.key);
     });
 }
@@ -177,11 +177,11 @@ private:
                     admin.publish(hosts::with_host(admin.contents(), name_, new_key()));
                 result = published ? admin.read({.wait = *published}) : published.error();
                 confirm_by = Clock::now() + time_to_store;
-            } else if (std::none_of(all.begin(), all.end(), lags)) {
+            } else if (std::ranges::none_of(all, lags)) {
                 return {};
             } else if (Clock::now() < confirm_by) {
                 result = admin.poll();
-            } else if (std::none_of(all.begin(), all.end(), may_have_stored)) {
+            } else if (std::ranges::none_of(all, may_have_stored)) {
                 return Error{
                     "no host has stored the invitation: check the disk with `muster info`, and try "
                     "again"};

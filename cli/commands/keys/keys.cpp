@@ -20,8 +20,7 @@ using format::printable;
 std::vector<MemberKeys> key_status_members(std::span<const MemberKeys> members) {
     std::vector<MemberKeys> shown(members.begin(), members.end());
     std::erase_if(shown, [](const auto& member) { return !member.is_required() && !member.keys; });
-    std::sort(shown.begin(), shown.end(),
-              [](const auto& a, const auto& b) { return a.name < b.name; });
+    std::ranges::sort(shown, [](const auto& a, const auto& b) { return a.name < b.name; });
     return shown;
 }
 
@@ -34,8 +33,7 @@ std::optional<std::string> primary_fingerprint(const MemberKeys& member) {
 std::optional<std::uint64_t> key_count(const MemberKeys& member) {
     if (!member.keys)
         return std::nullopt;
-    return std::count_if(member.keys->begin(), member.keys->end(),
-                         [](const Bytes& key) { return !key.empty(); });
+    return std::ranges::count_if(*member.keys, [](const Bytes& key) { return !key.empty(); });
 }
 
 // Installs, uses or removes a key. Lists the keys if `command` is null.

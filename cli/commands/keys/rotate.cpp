@@ -128,8 +128,7 @@ Result<ExitStatus> RotateKeys::rotate(const Context& context, Client& client) {
             attempt = 1;
         // Only live members are queried, so a retry cannot help if the silent ones have failed.
         const bool can_retry =
-            step.kind != Kind::Wait ||
-            std::any_of(members->begin(), members->end(), [](const auto& member) {
+            step.kind != Kind::Wait || std::ranges::any_of(*members, [](const auto& member) {
                 return member.status == api::MemberStatus::Alive && !member.keys;
             });
         if (attempt > max_attempts || !can_retry) {

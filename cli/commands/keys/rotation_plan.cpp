@@ -44,12 +44,12 @@ std::vector<Bytes> keys_from_counts(const api::KeysReply& reply, const Bytes& kn
     std::vector<Bytes> all, some;
     for (const auto& [key, count] : *reply.keys)
         (count >= reply.members ? all : some).push_back(key);
-    if (const auto primary = std::find(all.begin(), all.end(), known_primary); primary != all.end())
+    if (const auto primary = std::ranges::find(all, known_primary); primary != all.end())
         std::rotate(all.begin(), primary, primary + 1);
     else if (all.size() > 1)
         all.insert(all.begin(), Bytes());  // the primary key is not known
     if (!known_primary.empty())
-        all.insert(all.end(), some.begin(), some.end());
+        all.append_range(some);
     return all;
 }
 
@@ -109,7 +109,7 @@ std::string unencrypted_notice(std::span<const MemberKeys> members) {
         return member.status == api::MemberStatus::Alive &&
                member.error.find("encryption not enabled") == std::string::npos;
     };
-    if (std::any_of(members.begin(), members.end(), may_encrypt))
+    if (std::ranges::any_of(members, may_encrypt))
         return "";
     return "gossip is not encrypted: no member has a key. Create one with `muster keygen "
            "--keyring FILE`, and follow ENCRYPTION in musterd(8).";
@@ -156,9 +156,8 @@ Result<std::optional<Rotation>> find_rotation(std::span<const MemberKeys> member
                                : Error{"cannot determine which key is new: " + listing +
                                        "; select it with --to FINGERPRINT"};
     }
-    const auto to = std::find_if(keys.begin(), keys.end(), [&](const auto& entry) {
-        return fingerprint(entry.first) == to_fingerprint;
-    });
+    const auto to = std::ranges::find_if(
+        keys, [&](const auto& entry) { return fingerprint(entry.first) == to_fingerprint; });
     if (to == keys.end()) {
         return Error{"no member has a key with the fingerprint '" + to_fingerprint +
                      "'; the keys are " + listing};
@@ -184,11 +183,11 @@ NextStep next_step(const Rotation& rotation, std::span<const MemberKeys> members
         }
         any_reported = true;
         const std::vector<Bytes>& keys = *member.keys;
-        if (std::count(keys.begin(), keys.end(), rotation.to) == 0)
+        if (std::ranges::count(keys, rotation.to) == 0)
             lack_new.push_back(member.name);
         else if (keys.front() != rotation.to)
             use_other.push_back(member.name);
-        else if (std::count(keys.begin(), keys.end(), rotation.from) > 0)
+        else if (std::ranges::count(keys, rotation.from) > 0)
             have_old.push_back(member.name);
     }
     if (!lack_new.empty())

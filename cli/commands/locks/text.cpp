@@ -65,9 +65,8 @@ std::string contention_text(const api::LockInfo& lock, locks::Place place) {
     const auto name = [](const auto& each) { return each.member + (each.kept ? " (kept)" : ""); };
     std::string text =
         (lock.holders.empty() ? "" : "held by ") + join_first(lock.holders, max_listed, name);
-    const auto ahead = static_cast<std::uint64_t>(
-        std::count_if(lock.waiters.begin(), lock.waiters.end(),
-                      [place](const api::LockWaiter& waiter) { return waiter.place < place; }));
+    const auto ahead = static_cast<std::uint64_t>(std::ranges::count_if(
+        lock.waiters, [place](const api::LockWaiter& waiter) { return waiter.place < place; }));
     if (ahead != 0)
         append_item(text, pluralize(ahead, "waiter", "waiters") + " ahead", "; ");
     return text.empty() ? "no slot is free" : text;

@@ -64,9 +64,8 @@ Result<api::ServicesReply> read_used_services(InstanceFeed& feed, const Template
             feed.call(commands::services, {.name = *name, .described = uses.descriptions});
         if (!one)
             return one;
-        std::move(one->instances.begin(), one->instances.end(), std::back_inserter(all->instances));
-        all->incomplete.insert(all->incomplete.end(), one->incomplete.begin(),
-                               one->incomplete.end());
+        std::ranges::move(one->instances, std::back_inserter(all->instances));
+        all->incomplete.append_range(one->incomplete);
     }
     return all;
 }

@@ -7,8 +7,8 @@ namespace muster::cli {
 namespace {
 
 bool lacks_healthy_instance(const ClusterView& view, const TemplateUses& uses) {
-    return std::any_of(uses.services.begin(), uses.services.end(), [&](const std::string& service) {
-        return std::none_of(view.instances.begin(), view.instances.end(), [&](const auto& each) {
+    return std::ranges::any_of(uses.services, [&](const std::string& service) {
+        return std::ranges::none_of(view.instances, [&](const auto& each) {
             return each.healthy && (service.empty() || each.service == service);
         });
     });
@@ -21,7 +21,7 @@ void RenderGuard::note_members(TimePoint now, const std::vector<api::MemberInfo>
         connected_at_ = now;
         is_settled_ = false;
     }
-    has_peer_ = std::any_of(members.begin(), members.end(), [](const auto& member) {
+    has_peer_ = std::ranges::any_of(members, [](const auto& member) {
         return !member.self.value_or(false) && (member.status == api::MemberStatus::Alive ||
                                                 member.status == api::MemberStatus::Left);
     });

@@ -162,8 +162,7 @@ private:
 
     Error error_at(std::size_t offset, const std::string& text) const {
         const std::string_view before = std::string_view(source_).substr(0, offset);
-        return Error{"line " + std::to_string(1 + std::count(before.begin(), before.end(), '\n')) +
-                     ": " + text};
+        return Error{"line " + std::to_string(1 + std::ranges::count(before, '\n')) + ": " + text};
     }
 
     Result<void> check_children(const Node& parent) {

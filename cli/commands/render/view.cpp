@@ -12,7 +12,7 @@ std::vector<api::MemberInfo> with_doubted_alive(std::vector<api::MemberInfo> mem
                                                 const api::ServicesReply& services) {
     for (api::MemberInfo& member : members) {
         if (member.status == api::MemberStatus::Failed &&
-            std::binary_search(services.doubted.begin(), services.doubted.end(), member.name)) {
+            std::ranges::binary_search(services.doubted, member.name)) {
             member.status = api::MemberStatus::Alive;
         }
     }

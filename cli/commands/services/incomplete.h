@@ -22,8 +22,7 @@ inline std::string incomplete_warning(const api::ServicesReply& reply) {
 inline bool is_too_incomplete_to_write(const api::ServicesReply& reply) {
     const auto is_healthy = [](const api::InstanceInfo& each) { return each.healthy; };
     return !reply.incomplete.empty() &&
-           (reply.loading ||
-            std::none_of(reply.instances.begin(), reply.instances.end(), is_healthy));
+           (reply.loading || std::ranges::none_of(reply.instances, is_healthy));
 }
 
 }  // namespace muster::cli

@@ -25,8 +25,9 @@ public:
         }
         // Loading can end by a timeout, which does not change the view.
         next_index_ = reply->loading && !reply->incomplete.empty() ? 0 : reply->index + 1;
-        is_trusted_ = is_trusted_ || std::any_of(reply->instances.begin(), reply->instances.end(),
-                                                 [](const auto& each) { return each.healthy; });
+        is_trusted_ = is_trusted_ || std::ranges::any_of(reply->instances, [](const auto& each) {
+                          return each.healthy;
+                      });
         return reply;
     }
 

@@ -64,10 +64,8 @@ std::string haproxy_backend(std::string_view service,
                             std::span<const api::InstanceInfo> instances) {
     std::string text = "backend " + std::string(service) + "\n";
     // By default, HAProxy would send all traffic to the first backup.
-    if (std::any_of(instances.begin(), instances.end(),
-                    [](const auto& each) { return each.backup; })) {
+    if (std::ranges::any_of(instances, [](const auto& each) { return each.backup; }))
         text += "    option allbackups\n";
-    }
     const Servers servers = servers_of(instances);
     for (const auto& [endpoint, server] : servers) {
         // A server's name may not contain brackets.

@@ -2,6 +2,7 @@
 
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 
@@ -34,8 +35,7 @@ bool is_leaving_ring(const Context& context) {
         const Result<api::RingReply> ring = context.request(commands::ring, {.ring = each.first});
         return ring && is_in(api::stat(*stats, "agent", "name"), ring->leaving);
     };
-    return rings != stats->sections.end() &&
-           std::any_of(rings->second.begin(), rings->second.end(), is_leaving);
+    return rings != stats->sections.end() && std::ranges::any_of(rings->second, is_leaving);
 }
 
 // Runs one command through its phases: serving, lingering and exiting.

@@ -80,8 +80,7 @@ Row description_cells(const api::InstanceInfo& instance) {
     if (instance.undescribed)
         return {"?", "?"};
     std::vector<std::string> tags(instance.instance_tags.size());
-    std::transform(instance.instance_tags.begin(), instance.instance_tags.end(), tags.begin(),
-                   tag_value_text);
+    std::ranges::transform(instance.instance_tags, tags.begin(), tag_value_text);
     std::vector<std::string> meta;
     meta.reserve(instance.meta.size());
     for (const auto& [key, value] : instance.meta)
@@ -99,16 +98,14 @@ std::string address_cell(const api::InstanceInfo& instance) {
 
 std::string instance_status(const api::InstanceInfo& instance, const api::ServicesReply& reply) {
     std::string text = instance.healthy ? "healthy" : format::printable(instance.reason.text);
-    if (instance.reason == services::Health::Unreachable) {
+    if (instance.reason == services::Health::Unreachable)
         text += " from here";
-    } else if (instance.healthy && instance.reserve) {
+    else if (instance.healthy && instance.reserve)
         text += " (reserve)";
-    } else if (instance.healthy && instance.suspect) {
+    else if (instance.healthy && instance.suspect)
         text += " (suspect)";
-    } else if (instance.healthy &&
-               std::binary_search(reply.doubted.begin(), reply.doubted.end(), instance.member)) {
+    else if (instance.healthy && std::ranges::binary_search(reply.doubted, instance.member))
         text += " (by connection test)";
-    }
     if (instance.backup)
         text += " (backup)";
     if (instance.extra)
@@ -122,10 +119,9 @@ std::string instance_status(const api::InstanceInfo& instance, const api::Servic
 
 std::string instances_text(const api::ServicesReply& reply, bool local) {
     std::vector<Row> rows{{"SERVICE", "MEMBER", "ADDRESS", "WEIGHT", "STATUS"}};
-    const bool has_descriptions =
-        std::any_of(reply.instances.begin(), reply.instances.end(), [](const auto& each) {
-            return each.undescribed || !each.instance_tags.empty() || !each.meta.empty();
-        });
+    const bool has_descriptions = std::ranges::any_of(reply.instances, [](const auto& each) {
+        return each.undescribed || !each.instance_tags.empty() || !each.meta.empty();
+    });
     if (has_descriptions)
         rows.front().insert(rows.front().end(), {"INSTANCE-TAGS", "META"});
     if (local)
@@ -135,7 +131,7 @@ std::string instances_text(const api::ServicesReply& reply, bool local) {
                         format::printable(instance.member), address_cell(instance),
                         std::to_string(instance.weight), instance_status(instance, reply)});
         const Row cells = has_descriptions ? description_cells(instance) : Row();
-        rows.back().insert(rows.back().end(), cells.begin(), cells.end());
+        rows.back().append_range(cells);
         if (!instance.check)
             continue;
         rows.back().push_back(format::printable(instance.check->kind));

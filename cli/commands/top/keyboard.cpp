@@ -27,8 +27,7 @@ constexpr std::array sequences{
 
 // Returns the length of the parameters plus the final byte, or 0 if the sequence is incomplete.
 std::size_t sequence_length(std::string_view rest) {
-    const auto end =
-        std::find_if(rest.begin(), rest.end(), [](char c) { return c >= '@' && c <= '~'; });
+    const auto end = std::ranges::find_if(rest, [](char c) { return c >= '@' && c <= '~'; });
     return end == rest.end() ? 0 : static_cast<std::size_t>(end - rest.begin()) + 1;
 }
 
@@ -45,9 +44,8 @@ std::optional<KeyPress> take_escape(std::string& bytes) {
     const std::size_t length = sequence_length(rest);
     if (length == 0)
         return std::nullopt;
-    const auto known = std::find_if(sequences.begin(), sequences.end(), [&](const Sequence& each) {
-        return each.bytes == rest.substr(0, length);
-    });
+    const auto known = std::ranges::find_if(
+        sequences, [&](const Sequence& each) { return each.bytes == rest.substr(0, length); });
     return consume_key(bytes, 2 + length, known != sequences.end() ? known->key : Key::Unknown);
 }
 

@@ -135,7 +135,7 @@ Frame render_map(const Model& model, const std::vector<MemberRow>& rows, Size si
     by_severity.reserve(rows.size());
     for (const MemberRow& row : rows)
         by_severity.push_back(&row);
-    std::stable_sort(by_severity.begin(), by_severity.end(), [](const auto* a, const auto* b) {
+    std::ranges::stable_sort(by_severity, [](const auto* a, const auto* b) {
         return severity_rank(a->member->shown_status()) < severity_rank(b->member->shown_status());
     });
     std::map<std::pair<std::size_t, std::size_t>, Group> groups;
@@ -166,10 +166,8 @@ Frame render_map(const Model& model, const std::vector<MemberRow>& rows, Size si
         else if (column >= length && occupancy.reserve(line, column - length, length))
             frame[line].push_back({column - length, text, Style::Plain});
     }
-    for (Line& line : frame) {
-        std::sort(line.begin(), line.end(),
-                  [](const TextSpan& a, const TextSpan& b) { return a.column < b.column; });
-    }
+    for (Line& line : frame)
+        std::ranges::sort(line, {}, &TextSpan::column);
     frame.push_back({{0, clip_to_width(legend(scale, unplaced), size.columns), Style::Muted}});
     return frame;
 }

@@ -31,8 +31,7 @@ const history::ChangeRecord* RecentChanges::suspicion(BytesView member) const {
 }
 
 Bytes Model::node() const {
-    const auto self = std::find_if(members.members.begin(), members.members.end(),
-                                   [](const api::MemberInfo& each) { return each.self == true; });
+    const auto self = std::ranges::find(members.members, true, &api::MemberInfo::self);
     return self != members.members.end() ? self->name : coordinates.self;
 }
 

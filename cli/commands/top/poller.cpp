@@ -102,7 +102,7 @@ Result<void> update_services(Client& client, Model& model) {
     if (model.services && model.services->index == model.members.index)
         return {};
     model.services.reset();
-    if (std::none_of(model.members.members.begin(), model.members.members.end(), has_extras))
+    if (std::ranges::none_of(model.members.members, has_extras))
         return {};
     // An agent without services would close the connection.
     std::optional<api::StatsReply> stats;

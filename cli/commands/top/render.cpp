@@ -177,8 +177,8 @@ void add_service_health(const Model& model, std::size_t columns, Frame& out) {
         all.back().healthy += instance.healthy ? 1U : 0U;
         all.back().drained += instance.reason == services::Health::Drained ? 1U : 0U;
     }
-    std::stable_sort(all.begin(), all.end(),
-                     [](const auto& a, const auto& b) { return a.share() < b.share(); });
+    std::ranges::stable_sort(all,
+                             [](const auto& a, const auto& b) { return a.share() < b.share(); });
     LineBuilder line(columns);
     line.add("Services", Style::Bold).go_to(label_width);
     for (const ServiceHealth& each : all) {
@@ -523,7 +523,7 @@ Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_
         add_explanation(model, ui, {size.columns, available}, all);
     } else if (ui.page == UiState::Page::Map) {
         Frame map = render_map(model, rows, {size.columns, available});
-        std::move(map.begin(), map.end(), std::back_inserter(all));
+        std::ranges::move(map, std::back_inserter(all));
     } else {
         const std::size_t changes = 1 + std::min(lines / 5, max_changes);
         ui.page_size = available - changes - table_header_lines;

@@ -40,9 +40,8 @@ bool matches_filter(const MemberRow& row, const std::vector<std::string>& words)
     for (const std::string& tag : tag_texts(member))
         text += "\n" + tag;
     text = ascii::lowercase(text);
-    return std::all_of(words.begin(), words.end(), [&](const std::string& word) {
-        return text.find(word) != std::string::npos;
-    });
+    return std::ranges::all_of(
+        words, [&](const std::string& word) { return text.find(word) != std::string::npos; });
 }
 
 // Returns a sort key that puts IPv4 first and compares addresses numerically.
@@ -82,8 +81,7 @@ bool comes_before(const MemberRow& a, const MemberRow& b, SortOrder order) {
 int severity_rank(const api::Keyword<api::MemberStatus>& status) {
     using enum api::MemberStatus;
     constexpr std::array by_severity{Failed, Suspect, Leaving, Alive, Left};
-    return static_cast<int>(std::find(by_severity.begin(), by_severity.end(), status) -
-                            by_severity.begin());
+    return static_cast<int>(std::ranges::find(by_severity, status) - by_severity.begin());
 }
 
 std::vector<std::string> tag_texts(const api::MemberInfo& member) {
@@ -122,7 +120,7 @@ std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::i
             row.since_ns = suspicion->wall_ns;
         rows.push_back(std::move(row));
     }
-    std::sort(rows.begin(), rows.end(), [&](const MemberRow& a, const MemberRow& b) {
+    std::ranges::sort(rows, [&](const MemberRow& a, const MemberRow& b) {
         return ui.reversed ? comes_before(b, a, ui.order) : comes_before(a, b, ui.order);
     });
     return rows;

@@ -43,8 +43,8 @@ std::string draw_line(const Line& line, bool colours) {
         text += span.text;
         if (!style.empty())
             text += "\x1b[0m";
-        const bool is_ascii = std::all_of(span.text.begin(), span.text.end(),
-                                          [](char c) { return static_cast<signed char>(c) > 0; });
+        const bool is_ascii =
+            std::ranges::all_of(span.text, [](char c) { return static_cast<signed char>(c) > 0; });
         at = is_ascii ? span.column + span.text.size() : std::string::npos;
     }
     return text;

@@ -484,8 +484,7 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
     process::Command command;
     command.arguments = options_.command;
     command.environment = inherited_environment();
-    command.environment.insert(command.environment.end(), invocation.environment.begin(),
-                               invocation.environment.end());
+    command.environment.append_range(invocation.environment);
     command.input = std::move(invocation.input);
     command.capture_output = false;
     const EventCommand::Outcome outcome = run_and_report(command);

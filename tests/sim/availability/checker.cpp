@@ -88,9 +88,9 @@ void AvailabilityChecker::end_offences() {
 
 bool AvailabilityChecker::is_repeat_offender(HostId host) const {
     const auto times = offences_.find(host);
-    return times != offences_.end() &&
-           std::count_if(times->second.begin(), times->second.end(),
-                         [this](TimePoint time) { return time > world_.now() - 10min; }) >= 2;
+    return times != offences_.end() && std::ranges::count_if(times->second, [this](TimePoint time) {
+                                           return time > world_.now() - 10min;
+                                       }) >= 2;
 }
 
 // Returns how `observer` wrongly excludes `subject`, or null if it does not.

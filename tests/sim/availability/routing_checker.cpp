@@ -101,7 +101,7 @@ bool RoutingChecker::offers(HostId subject, const Bytes& tag) const {
     const Node& node = world_.node(subject);
     const std::vector<services::Offer>& all =
         node.feature<Publication>().announcer().wanted().offers();
-    return !node.leaving() && std::any_of(all.begin(), all.end(), [&](const services::Offer& each) {
+    return !node.leaving() && std::ranges::any_of(all, [&](const services::Offer& each) {
         return each.tag.up &&
                (tag.empty() || services::has_instance_tags(each.description.tags, {&tag, 1}));
     });

@@ -183,7 +183,7 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
     StormReport report;
     report.seed = seed;
     report.broken = invariants.broken();
-    report.broken.insert(report.broken.end(), leaders.broken().begin(), leaders.broken().end());
+    report.broken.append_range(leaders.broken());
     for (const std::string& violation : {checker.violation(), routing.violation()})
         if (!violation.empty())
             report.broken.push_back(violation);

@@ -29,8 +29,8 @@ public:
     // Returns the running hosts whose last event named themselves, and which so have the role.
     Hosts holders() const {
         Hosts running;
-        std::copy_if(holders_.begin(), holders_.end(), std::back_inserter(running),
-                     [this](HostId host) { return sim_.running(host); });
+        std::ranges::copy_if(holders_, std::back_inserter(running),
+                             [this](HostId host) { return sim_.running(host); });
         return running;
     }
 
@@ -235,7 +235,7 @@ TEST_CASE("View leader: isolated groups that return in turn do not get it held o
     sim.run_for(40s);
     const TimePoint repaired = sim.now();
     while (groups.size() > 1) {
-        groups[0].insert(groups[0].end(), groups.back().begin(), groups.back().end());
+        groups[0].append_range(groups.back());
         groups.pop_back();
         sim.heal();
         sim.network().partition(groups);
@@ -476,7 +476,7 @@ TEST_CASE("View leader: a leader that moves keeps its command, and makes the las
     }
     CHECK(sim.converged());
     CHECK(is_granted_lease(sim, 0));
-    CHECK(std::count(claims.hosts().begin(), claims.hosts().end(), 1) == 1);
+    CHECK(std::ranges::count(claims.hosts(), 1) == 1);
     CHECK(claims.hosts().back() == 0);
 }
 

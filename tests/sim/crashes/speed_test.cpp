@@ -1,4 +1,5 @@
 // How long the survivors take to detect crashes (docs/internals/detection.md, "Several failures").
+#include <algorithm>
 #include <iomanip>
 #include <iostream>
 
@@ -50,7 +51,7 @@ struct Crash {
         std::vector<Duration> times;
         for (const std::uint64_t seed : seeds(11))
             times.push_back(detect(seed));
-        std::sort(times.begin(), times.end());
+        std::ranges::sort(times);
         return std::chrono::duration<double>(times[times.size() / 2]).count();
     }
 };

@@ -105,7 +105,7 @@ TEST_CASE("Failover: it takes a promise and less than one spread, whatever the p
         times.push_back(failover.crash());
         preferred += failover.preferred_voter_leads() ? 1U : 0U;
     }
-    std::sort(times.begin(), times.end());
+    std::ranges::sort(times);
     const auto median_ms = times[times.size() / 2] / 1ms;
     const auto p99_ms = times[times.size() * 99 / 100] / 1ms;
     CAPTURE(setup.name, times.size(), preferred, p99_ms);

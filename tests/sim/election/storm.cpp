@@ -186,7 +186,7 @@ void Storm::stop_faults() {
     }
     // The faults end when the last slow or failed write completes.
     const auto writes = [this] {
-        return std::any_of(world_.hosts().begin(), world_.hosts().end(), [](const Host& host) {
+        return std::ranges::any_of(world_.hosts(), [](const Host& host) {
             return host.disk.running || (host.election && host.election->write_failed());
         });
     };

@@ -1,5 +1,7 @@
 #include "tests/sim/hooks/hook_agents.h"
 
+#include <algorithm>
+
 #include "agent/features/history/unreached_members.h"
 #include "agent/features/hooks/driver/node_conditions.h"
 #include "agent/features/hooks/net_change.h"
@@ -129,7 +131,7 @@ void HookAgents::start(HostId host) {
     const auto selects_start = [](const hooks::Spec& spec) {
         return spec.on.contains(history::Kind::Start, {});
     };
-    if (std::any_of(specs_of(host).begin(), specs_of(host).end(), selects_start)) {
+    if (std::ranges::any_of(specs_of(host), selects_start)) {
         history::Change change;
         change.subject = sim_.name(host);
         record(host, change);
@@ -180,8 +182,7 @@ void HookAgents::on_effects(HostId host, const Effects& effects) {
         return spec.only == hooks::Spec::Only::Majority || spec.only == hooks::Spec::Only::Quorum;
     };
     if ((!own.batch.changes.empty() && !agent->is_disk_full) || !effects.leadership.empty() ||
-        (std::any_of(specs_of(host).begin(), specs_of(host).end(), needs_side) &&
-         own.scheduler.has_work())) {
+        (std::ranges::any_of(specs_of(host), needs_side) && own.scheduler.has_work())) {
         write(host);
         later(host, 2ms, [] {});
     }
@@ -251,8 +252,8 @@ void HookAgents::step(HostId host) {
 
 void HookAgents::apply(HostId host, const hooks::Scheduler::Actions& actions) {
     journal::Batch& batch = run(host).batch;
-    batch.outcomes.insert(batch.outcomes.end(), actions.outcomes.begin(), actions.outcomes.end());
-    batch.call_log.insert(batch.call_log.end(), actions.call_log.begin(), actions.call_log.end());
+    batch.outcomes.append_range(actions.outcomes);
+    batch.call_log.append_range(actions.call_log);
     for (const hooks::Question& question : actions.questions) {
         run(host).questions.emplace(++last_request_, question);
         later(host, {}, [this, host, question, request = last_request_] {

@@ -65,7 +65,7 @@ bool Receiver::could_know(const Call& earlier, HostId host, const history::Chang
         return is_linked_since(host, earlier.host, earlier.start - 3s) &&
                is_reachable(earlier.host) && lists_alive(earlier.host, host);
     }
-    return std::any_of(earlier.witnesses.begin(), earlier.witnesses.end(), is_reachable);
+    return std::ranges::any_of(earlier.witnesses, is_reachable);
 }
 
 // Without voters, each side of a split acts until it has found the other again.
@@ -102,7 +102,7 @@ void Receiver::on_call(HostId host, const std::string& hook, const history::Chan
         return other.change.kind != Kind::MemberJoin && other.end > same->start;
     };
     if (change.kind != Kind::Ring && same != all.rend() && is_repeated(*same) &&
-        (change.kind != Kind::MemberJoin || std::none_of(all.begin(), all.end(), undoes_join)) &&
+        (change.kind != Kind::MemberJoin || std::ranges::none_of(all, undoes_join)) &&
         replayed_.erase(subject) == 0) {
         add_fault("repeated", text + " on " + sim_.name(host));
     }

@@ -114,7 +114,7 @@ TEST_CASE("Boot: a cloned disk is detected, however late its network comes") {
     grant_lease(sim, clone);
     sim.run_for(30s);
     const std::vector<Notice>& notices = sim.host(clone).notices;
-    CHECK(std::any_of(notices.begin(), notices.end(), [](const Notice& notice) {
+    CHECK(std::ranges::any_of(notices, [](const Notice& notice) {
         return notice.text.find("the data directory is a copy") != std::string::npos;
     }));
     CHECK(sim.sees(0, original, Status::Alive));

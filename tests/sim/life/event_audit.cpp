@@ -61,9 +61,8 @@ void EventAudit::await(HostId host, const std::vector<Bytes>& payloads) {
 }
 
 const Fleet* EventAudit::fleet_of(HostId host) const {
-    const auto found = std::find_if(fleets_.begin(), fleets_.end(), [host](const Fleet* fleet) {
-        return is_in(host, fleet->hosts());
-    });
+    const auto found = std::ranges::find_if(
+        fleets_, [host](const Fleet* fleet) { return is_in(host, fleet->hosts()); });
     return found == fleets_.end() ? nullptr : *found;
 }
 

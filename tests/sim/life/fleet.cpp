@@ -1,5 +1,7 @@
 #include "tests/sim/life/fleet.h"
 
+#include <algorithm>
+
 #include "tests/sim/voters.h"
 #include "tests/support/keys.h"
 
@@ -127,15 +129,15 @@ std::string Fleet::split() const {
 
 bool Fleet::has_leader() const {
     const Hosts up = running();
-    return std::any_of(up.begin(), up.end(), [&](HostId leader) {
-        return std::all_of(up.begin(), up.end(), [&](HostId host) {
+    return std::ranges::any_of(up, [&](HostId leader) {
+        return std::ranges::all_of(up, [&](HostId host) {
             const auto named = sim_.leader(host).presumed();
             const auto voters = sim_.leader(leader).voters;
             const auto is_host = [&](const auto& voter) {
                 return voter.id == sim_.node(host).election()->stored_state().id;
             };
             if (sim_.config(host).election->config.candidate &&
-                std::none_of(voters.begin(), voters.end(), is_host)) {
+                std::ranges::none_of(voters, is_host)) {
                 return false;
             }
             return named && named->name == sim_.name(leader) && sim_.leader(leader).self;

@@ -4,6 +4,8 @@
 // beside it, with the same shared key if there is one, and the two must never merge
 // (docs/internals/addresses.md, "Who joins whom"). Both then send user events, which EventAudit
 // follows.
+#include <algorithm>
+
 #include "swim/base/lookup.h"
 #include "tests/sim/life/event_audit.h"
 #include "tests/sim/life/fleet.h"
@@ -354,8 +356,7 @@ private:
         for (const Fleet* fleet : {&own_, &other_}) {
             const Fleet& foreign = fleet == &own_ ? other_ : own_;
             const auto has_name = [&](HostId host) { return sim_.name(host) == name; };
-            if (is_in(observer, fleet->hosts()) &&
-                std::any_of(foreign.hosts().begin(), foreign.hosts().end(), has_name)) {
+            if (is_in(observer, fleet->hosts()) && std::ranges::any_of(foreign.hosts(), has_name)) {
                 FAIL(sim_.name(observer)
                      << " was joined by " << name << " at " << sim_.elapsed() / 1s << " s");
             }

@@ -1,4 +1,5 @@
 // How fast absent hosts are found, and what the search costs (agent/core/node/search.h).
+#include <algorithm>
 #include <iostream>
 
 #include "swim/base/startup.h"
@@ -266,7 +267,7 @@ TEST_CASE("Search: figures", "[.figures]") {
         }
     }
     for (auto [name, times] : {std::pair("start", starts), std::pair("repair", repairs)}) {
-        std::sort(times.begin(), times.end());
+        std::ranges::sort(times);
         std::cout << name << ": median " << times[times.size() / 2] / 1ms << " ms, worst "
                   << times.back() / 1ms << " ms, " << times.size() << " cases\n";
     }
@@ -294,7 +295,7 @@ TEST_CASE("Returning voters: one that returned after a new spare keeps its vote 
     fleet.stop(voters[2], /*is_clean=*/true);
     sim.run_for(30s);
     const auto after = sim.leader(voters[0]).voters;
-    CHECK(std::any_of(after.begin(), after.end(), [&](const auto& each) { return each.id == id; }));
+    CHECK(std::ranges::any_of(after, [&](const auto& each) { return each.id == id; }));
 }
 
 TEST_CASE("Rebuilding voters: the next may stop as soon as the last one lists all as reachable") {
@@ -308,9 +309,9 @@ TEST_CASE("Rebuilding voters: the next may stop as soon as the last one lists al
         sim.boot(host);
         const auto is_ready = [&] {
             const election::LeaderStatus status = sim.leader(host);
-            return status.leader &&
-                   std::count_if(status.voters.begin(), status.voters.end(),
-                                 [](const auto& voter) { return voter.reachable; }) == 3;
+            return status.leader && std::ranges::count_if(status.voters, [](const auto& voter) {
+                                        return voter.reachable;
+                                    }) == 3;
         };
         REQUIRE(sim.run_until(is_ready, 2min));
     }

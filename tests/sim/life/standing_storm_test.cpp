@@ -1,6 +1,8 @@
 // A storm of evictions, rebuilds, clean stops and power cuts among 3 to 8 invited hosts. A host
 // that its cluster does not count must have no role, key or lock, and every other host must come
 // back.
+#include <algorithm>
+
 #include "tests/sim/life/fleet.h"
 #include "tests/sim/life/standing.h"
 #include "tests/sim/voters.h"
@@ -111,7 +113,7 @@ private:
         Hosts all = fleet_.hosts();
         for (const HostId host : all)
             sim_.kill(host);
-        all.insert(all.end(), evicted_.begin(), evicted_.end());
+        all.append_range(evicted_);
         for (const HostId host : all)
             sim_.stored_snapshot(host).has_rebooted = true;
         boot_later(all);

@@ -1,4 +1,6 @@
 // New voters that start while the old ones are down (docs/internals/election.md, F31).
+#include <algorithm>
+
 #include "tests/sim/locks/cluster.h"
 #include "tests/sim/locks/disk_losses.h"
 
@@ -28,8 +30,8 @@ Hosts start_new_voters(LockCluster& c) {
 }
 
 bool any_has_record(const LockCluster& c, const Hosts& hosts) {
-    return std::any_of(hosts.begin(), hosts.end(),
-                       [&](HostId host) { return c.agents.record(host) != nullptr; });
+    return std::ranges::any_of(hosts,
+                               [&](HostId host) { return c.agents.record(host) != nullptr; });
 }
 
 TEST_CASE("New voters: they wait for voters that are down, and then follow them (F31)") {

@@ -1,4 +1,6 @@
 // Jobs and kept holds on their way to the annex.
+#include <algorithm>
+
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {
@@ -11,8 +13,8 @@ std::ptrdiff_t claim_jobs(LockCluster& c, std::size_t count, locks::State state)
         jobs[i] = &c.clients.claim(4, "job" + std::to_string(i));
     for (const JobClient* job : jobs)
         c.await([job] { return job->outcome.has_value(); }, 10s);
-    return std::count_if(jobs.begin(), jobs.end(),
-                         [state](const JobClient* job) { return job->ended_as(state); });
+    return std::ranges::count_if(jobs,
+                                 [state](const JobClient* job) { return job->ended_as(state); });
 }
 
 election::Reply enable_annex(LockCluster& c) {
@@ -62,8 +64,7 @@ TEST_CASE("Annex: without it, the names of jobs use only the record's spare room
     LockCluster c(GENERATE(from_range(seeds(1))));
     const auto named = [&c] {
         const std::vector<locks::Job> jobs = c.extension(c.leader()).jobs;
-        return std::count_if(jobs.begin(), jobs.end(),
-                             [](const locks::Job& job) { return !job.name.empty(); });
+        return std::ranges::count_if(jobs, [](const locks::Job& job) { return !job.name.empty(); });
     };
     REQUIRE(claim_jobs(c, 16, locks::State::Claimed) == 16);
     CHECK(named() == 16);

@@ -119,7 +119,7 @@ void LockChecker::check_exclusion(const Bytes& name) {
 
 void LockChecker::check_token(const Grant& grant, TimePoint began) {
     std::vector<TokenUse>& uses = tokens_[grant.name];
-    const auto greater = std::find_if(uses.begin(), uses.end(), [&](const TokenUse& use) {
+    const auto greater = std::ranges::find_if(uses, [&](const TokenUse& use) {
         return (use.grant.cluster == grant.cluster || was_wiped_) &&
                use.grant.token >= grant.token && (use.grant.slot == grant.slot || use.at < began);
     });

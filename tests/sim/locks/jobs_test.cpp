@@ -1,4 +1,6 @@
 // The claims of `muster once`: at most one member wins each period of a job.
+#include <algorithm>
+
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {
@@ -17,9 +19,9 @@ Claims claim_everywhere(LockCluster& c) {
 // Waits until all claims are decided, and returns how many ended as `state`.
 std::ptrdiff_t count_outcomes(LockCluster& c, const Claims& claims, State state) {
     const auto is_decided = [](const JobClient* job) { return job->outcome.has_value(); };
-    c.await([&] { return std::all_of(claims.begin(), claims.end(), is_decided); }, 10s);
-    return std::count_if(claims.begin(), claims.end(),
-                         [state](const JobClient* job) { return job->ended_as(state); });
+    c.await([&] { return std::ranges::all_of(claims, is_decided); }, 10s);
+    return std::ranges::count_if(claims,
+                                 [state](const JobClient* job) { return job->ended_as(state); });
 }
 
 TEST_CASE("Jobs: exactly one member claims a period, whenever the leader dies") {

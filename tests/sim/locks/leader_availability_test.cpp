@@ -1,4 +1,6 @@
 // Slow disks and failing commands must not cost the locks their leader.
+#include <algorithm>
+
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {
@@ -115,7 +117,7 @@ TEST_CASE("Leader commands: one that fails everywhere is held off, but its voter
     CHECK(c.sim.leader_reply(other)->error.empty());
     c.sim.leader_request(c.leader(), election::Released{2});
     keep_failing_for(5s);
-    CHECK(*std::max_element(runs.begin(), runs.end()) == 2);
+    CHECK(*std::ranges::max_element(runs) == 2);
     CHECK(holder.holds());
 }
 

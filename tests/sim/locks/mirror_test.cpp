@@ -1,5 +1,7 @@
 // The voters' mirrors of the leader's table, and the schedules M1 to M10 of
 // docs/internals/locks.md.
+#include <algorithm>
+
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {
@@ -31,7 +33,7 @@ struct MirrorCluster : LockCluster {
     // The mirrors of these voters get nothing more from X.
     void freeze(const Hosts& voters) {
         drop([this, voters](HostId from, HostId to, const locks::Body& body) {
-            return from == x && std::count(voters.begin(), voters.end(), to) != 0 &&
+            return from == x && std::ranges::count(voters, to) != 0 &&
                    (std::holds_alternative<MirrorPage>(body) ||
                     std::holds_alternative<MirrorUpdate>(body));
         });

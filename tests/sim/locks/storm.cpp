@@ -128,8 +128,8 @@ bool makes_progress(World& world, LockClients& clients, const LockWorkload& work
                 client = &clients.acquire(host, client->holder().options());
         const auto all_done = [&] {
             return job->ended_as(locks::State::Claimed) &&
-                   std::all_of(last.begin(), last.end(),
-                               [](const LockClient* client) { return client->holds(); });
+                   std::ranges::all_of(last,
+                                       [](const LockClient* client) { return client->holds(); });
         };
         if (world.run_until(all_done, 3s))
             return true;
@@ -163,9 +163,8 @@ LockCounts count_outcomes(const LockClients& clients, const LeaderCounters& lead
         survived += client.survived();
         kept += client.holder().last_reply().state == locks::State::Kept ? 1U : 0U;
     }
-    const auto claims =
-        std::count_if(clients.jobs().begin(), clients.jobs().end(),
-                      [](const JobClient& job) { return job.ended_as(locks::State::Claimed); });
+    const auto claims = std::ranges::count_if(
+        clients.jobs(), [](const JobClient& job) { return job.ended_as(locks::State::Claimed); });
     return {grants,
             survived,
             leaders.total(&locks::Stats::reclaims),

@@ -203,7 +203,7 @@ TEST_CASE("Agent: a backup has a setting that was just written") {
         });
     });
     CAPTURE(files);
-    CHECK(std::count(files.begin(), files.end(), "kv") == 1);
+    CHECK(std::ranges::count(files, "kv") == 1);
 
     f.start();
     const Result<api::KvGetReply> stored = f.agent->backend().settings.get({"key"});
@@ -361,7 +361,7 @@ TEST_CASE("Agent: warns about unencrypted gossip at startup, and never logs a ke
     CHECK((text.empty() || f.logged(text)));
     CHECK(f.logged("not encrypted") == !text.empty());
     const std::vector<std::string> warnings = f.agent->backend().status.warnings();
-    CHECK(std::any_of(warnings.begin(), warnings.end(), [&text = text](const std::string& warning) {
+    CHECK(std::ranges::any_of(warnings, [&text = text](const std::string& warning) {
               return warning.find(text) != std::string::npos;
           }) == !text.empty());
     CHECK_FALSE(f.logged("kkkk"));

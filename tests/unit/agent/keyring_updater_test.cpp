@@ -202,8 +202,8 @@ TEST_CASE("KeyringUpdater: rejects requests beyond its queue limit") {
     for (int i = 0; i < 100; ++i)
         f.ask(KeyAction::List);
     REQUIRE(f.loop.run_until([&] { return f.answers.size() == 100; }));
-    const auto refused = std::count_if(f.answers.begin(), f.answers.end(),
-                                       [](const auto& answer) { return !answer.ok; });
+    const auto refused =
+        std::ranges::count_if(f.answers, [](const auto& answer) { return !answer.ok; });
     CHECK(refused == 36);
     CHECK(f.answer(KeyAction::List).ok);
 }

@@ -66,7 +66,7 @@ private:
         std::vector<MemberView> views;
         members_.list(views);
         std::vector<services::Host> all(views.size());
-        std::transform(views.begin(), views.end(), all.begin(), host_of);
+        std::ranges::transform(views, all.begin(), host_of);
         return all;
     }
 

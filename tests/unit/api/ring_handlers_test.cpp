@@ -1,4 +1,6 @@
 // The ring and drain commands, in both encodings (docs/api.md).
+#include <algorithm>
+
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/ring/status.h"
 #include "agent/frontends/api/handlers/broadcast_query.h"
@@ -262,12 +264,12 @@ TEST_CASE("ring-export: the pages add up to the whole ring") {
         CHECK(part.from == whole.positions.size());
         CHECK(part.members.size() == (part.from == 0 ? 3U : 0U));
         whole.count = part.count;
-        whole.positions.insert(whole.positions.end(), part.positions.begin(), part.positions.end());
-        whole.owners.insert(whole.owners.end(), part.owners.begin(), part.owners.end());
+        whole.positions.append_range(part.positions);
+        whole.owners.append_range(part.owners);
     }
     CHECK(whole.count == 3 * 448);
     CHECK(whole.positions.size() == whole.count);
-    CHECK(std::is_sorted(whole.positions.begin(), whole.positions.end()));
+    CHECK(std::ranges::is_sorted(whole.positions));
 }
 
 TEST_CASE("ring-export: a members-only request does not build the ring") {

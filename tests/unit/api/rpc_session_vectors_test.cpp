@@ -98,7 +98,7 @@ std::string canonical(const Value& value) {
         for (const Value& element : *list)
             elements.push_back(canonical(element));
         if (!list->empty() && list->front().map() != nullptr)
-            std::sort(elements.begin(), elements.end());
+            std::ranges::sort(elements);
         std::string text = "[";
         for (const std::string& element : elements)
             text += element + ",";
@@ -190,8 +190,8 @@ void coordinate(Replay& replay) {
     coordinate.error = *captured.find("Error")->number();
     coordinate.height = *captured.find("Height")->number();
     const Value::List& parts = *captured.find("Vec")->list();
-    std::transform(parts.begin(), parts.end(), coordinate.vec.begin(),
-                   [](const Value& part) { return *part.number(); });
+    std::ranges::transform(parts, coordinate.vec.begin(),
+                           [](const Value& part) { return *part.number(); });
     replay.backend.member_coordinates["node-a"] = coordinate;
     replay_exactly(replay);
 }
@@ -261,7 +261,7 @@ std::vector<std::string> sorted_objects(BytesView bytes) {
     std::vector<std::string> objects;
     for (const Value& object : objects_in(bytes))
         objects.push_back(canonical(object));
-    std::sort(objects.begin(), objects.end());
+    std::ranges::sort(objects);
     return objects;
 }
 

@@ -3,6 +3,7 @@
 
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <array>
 #include <thread>
 
@@ -176,7 +177,7 @@ TEST_CASE("Server: answers all requests queued behind a slow request and an unre
     }
     world.until([&] {
         peer.read();
-        return std::count(peer.received.begin(), peer.received.end(), '\n') == count + 2;
+        return std::ranges::count(peer.received, '\n') == count + 2;
     });
     CHECK(peer.received.size() < world.config.limits.queued_bytes);
     CHECK_THAT(peer.received, EndsWith(stop_reply));
@@ -236,7 +237,7 @@ TEST_CASE("Server: a slow subscriber loses records, receives their count, and co
     });
     CHECK_THAT(peer.received,
                EndsWith("\"Event\":\"lost\",\"Lost\":" + std::to_string(dropped) + "}\n"));
-    const auto lines = std::count(peer.received.begin(), peer.received.end(), '\n');
+    const auto lines = std::ranges::count(peer.received, '\n');
     CHECK(static_cast<std::uint64_t>(lines) == told - dropped + 1);
     peer.received.clear();
     world.backend.publish_member(MemberEvent::Kind::Update, member);

@@ -71,7 +71,7 @@ TEST_CASE("Server: an unread watch pauses, then delivers every change in order")
         if (at == std::string::npos)
             FAIL("change " << seq << " did not come, or not in its order");
     }
-    CHECK(std::count(slow.received.begin(), slow.received.end(), '\n') == change_count + 1);
+    CHECK(std::ranges::count(slow.received, '\n') == change_count + 1);
 }
 
 TEST_CASE("Server: a half-closed client's watch continues until it disconnects") {

@@ -109,7 +109,7 @@ Summaries numbers(std::uint64_t from, std::uint64_t to) {
 }
 
 Summaries operator+(Summaries a, const Summaries& b) {
-    a.insert(a.end(), b.begin(), b.end());
+    a.append_range(b);
     return a;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/command_line.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 #include <sstream>
@@ -84,7 +85,7 @@ Values values_of(std::string_view command, const Arguments& arguments) {
         }
     }
     Arguments line = split_at(command);
-    line.insert(line.end(), arguments.begin(), arguments.end());
+    line.append_range(arguments);
     return dynamic_cast<FlagRecorder&>(*accepted(line, table).command).values;
 }
 
@@ -367,7 +368,7 @@ TEST_CASE("command line: arguments with brackets or dashes are kept as they are"
     const Arguments command{"[", "-e", "/etc/a,b",        "]",   "[]",    "[a,b]", "[[x]]",
                             "",  "++", "[ -e /etc/a,b ]", "CMD", "--help"};
     Arguments line{"--name", "n", "--"};
-    line.insert(line.end(), command.begin(), command.end());
+    line.append_range(command);
     CHECK(values_of("watch", line) == Values{{"--name", {"n"}}, {"CMD", command}});
     line[1] = "[n]";
     line.insert(line.begin(), "--as-leader");
@@ -416,7 +417,7 @@ TEST_CASE("help: `help COMMAND` prints the same as `COMMAND --help`") {
     const Agent agent;
     const Outcome overview = muster_at(agent, {"help"});
     CHECK(overview.status == ExitStatus::Done);
-    CHECK(std::count(overview.output.begin(), overview.output.end(), '\n') < 24);
+    CHECK(std::ranges::count(overview.output, '\n') < 24);
     CHECK_THAT(overview.output, Contains("\n  leader ") && Contains("\n  enrol "));
     CHECK(usage_of({"help", "--all"}).text == usage_of({"-h"}).text);
     const CommandTable table = all_commands();

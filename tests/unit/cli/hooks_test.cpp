@@ -1,4 +1,6 @@
 // `muster hooks`, against a fake agent.
+#include <algorithm>
+
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -108,11 +110,11 @@ TEST_CASE("hooks list: --dead reads all pages") {
     agent.start();
     const Outcome text = muster_at(agent, {"hooks", "list", "--dead", "page"});
     CHECK(text.status == ExitStatus::Done);
-    CHECK(std::count(text.output.begin(), text.output.end(), '\n') == 601);
+    CHECK(std::ranges::count(text.output, '\n') == 601);
     CHECK_THAT(text.output, Contains("\npage  600  member-failed  n3 ") &&
                                 Contains("exit status 3  no route\n"));
     const Outcome json = muster_at(agent, {"hooks", "list", "--dead", "--format=json"});
-    CHECK(std::count(json.output.begin(), json.output.end(), '\n') == 600);
+    CHECK(std::ranges::count(json.output, '\n') == 600);
     CHECK_THAT(json.output, Contains("\"output\":\"trying\\nno route\\n\""));
 }
 

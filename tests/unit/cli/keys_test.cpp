@@ -1,5 +1,6 @@
 #include "cli/commands/keys/keys.h"
 
+#include <algorithm>
 #include <set>
 
 #include "cli/commands/keys/fingerprint.h"
@@ -368,7 +369,7 @@ TEST_CASE("keys rotate: stops safely if a member cannot install the key") {
                Contains("n2: Failed to write keyring file: read-only file system") &&
                    Contains("stopped: installing the new key failed on n2"));
     CHECK(keyrings.primary("n1") == Keyrings::first);
-    CHECK(std::count(keyrings.actions.begin(), keyrings.actions.end(), "use") == 0);
+    CHECK(std::ranges::count(keyrings.actions, "use") == 0);
 }
 
 TEST_CASE("keys rotate: --to selects a key that was installed manually") {

@@ -1,4 +1,5 @@
 // `muster leader`, `muster voters` and `muster run`, against a fake agent.
+#include <algorithm>
 #include <atomic>
 #include <thread>
 
@@ -210,8 +211,8 @@ TEST_CASE("voters: list, replace, target and recover") {
     CHECK(muster_at(agent, {"voters", "target", "10"}).status == ExitStatus::Usage);
     CHECK(muster_at(agent, {"voters"}).output == muster_at(agent, {"voters", "list"}).output);
     muster_at(agent, {"voters", "recover", "n1", "n2"});
-    const auto recovered = std::find_if(
-        agent.backend.leader_requests.begin(), agent.backend.leader_requests.end(),
+    const auto recovered = std::ranges::find_if(
+        agent.backend.leader_requests,
         [](const auto& each) { return std::holds_alternative<election::Recover>(each); });
     REQUIRE(recovered != agent.backend.leader_requests.end());
     CHECK(std::get<election::Recover>(*recovered).names == std::vector<Bytes>{"n1", "n2"});
@@ -272,7 +273,7 @@ TEST_CASE("run: keeps waiting across an agent restart, and reports that once") {
         muster_at(agent, {"run", "--as-leader", "--wait", "300ms", "--", "/bin/false"});
     CHECK(nobody.status == ExitStatus::Error);
     CHECK_THAT(nobody.errors, Contains("; retrying\nmuster: no agent answers at "));
-    CHECK(std::count(nobody.errors.begin(), nobody.errors.end(), '\n') == 2);
+    CHECK(std::ranges::count(nobody.errors, '\n') == 2);
 }
 
 TEST_CASE("run: reports once that another command holds the name") {
@@ -433,9 +434,9 @@ TEST_CASE("run: a program that cannot be started does not use the key") {
     CHECK_THAT(outcome.errors,
                StartsWith("muster: not run (the --once key was not used): cannot run " +
                           std::string(program) + ": "));
-    CHECK(std::none_of(
-        agent.backend.leader_requests.begin(), agent.backend.leader_requests.end(),
-        [](const auto& each) { return std::holds_alternative<election::UseOnce>(each); }));
+    CHECK(std::ranges::none_of(agent.backend.leader_requests, [](const auto& each) {
+        return std::holds_alternative<election::UseOnce>(each);
+    }));
 }
 
 TEST_CASE("run: passes the command's own options through, and applies the defaults") {
@@ -453,7 +454,7 @@ TEST_CASE("run: passes the command's own options through, and applies the defaul
     REQUIRE(requests.size() >= 4);
     CHECK(std::get<election::LeaseClaim>(requests[0]).name == "sh");
     CHECK(std::get<election::UseOnce>(requests[1]).key == "nightly");
-    const auto released = std::find_if(requests.begin(), requests.end(), [](const auto& each) {
+    const auto released = std::ranges::find_if(requests, [](const auto& each) {
         return std::holds_alternative<election::Released>(each);
     });
     REQUIRE(released != requests.end());

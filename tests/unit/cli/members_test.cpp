@@ -1,5 +1,7 @@
 #include "cli/commands/members.h"
 
+#include <algorithm>
+
 #include "agent/frontends/api/protocol/status.h"
 #include "tests/unit/api/vectors.h"
 #include "tests/unit/cli/agent.h"
@@ -60,7 +62,7 @@ TEST_CASE("members: control characters in names and tags are escaped") {
     member.name = "a\x1b[2J\nn1  10.0.0.9:1  alive";
     member.tags = {{"k\r", "v\xff"}};
     const std::string text = members_text({.index = 1, .members = {member}}, false);
-    CHECK(std::count(text.begin(), text.end(), '\n') == 2);
+    CHECK(std::ranges::count(text, '\n') == 2);
     CHECK_THAT(text, Contains("a\\x1b[2J\\x0an1  10.0.0.9:1  alive"));
     CHECK_THAT(text, Contains("k\\x0d=v\\xff"));
 }
@@ -169,7 +171,7 @@ TEST_CASE("members: --watch prints the list after each change") {
     const std::string path = agent.config.path;
     CHECK(run({"members", "--watch", "--format", "json"}, {.muster_api = path.c_str()}, terminal) ==
           ExitStatus::Error);
-    CHECK(std::count(terminal.output.begin(), terminal.output.end(), '\n') == 3);
+    CHECK(std::ranges::count(terminal.output, '\n') == 3);
     CHECK_THAT(terminal.output, Contains("{\"index\":3,"));
     RecordingTerminal screen;
     screen.fails_at = 2;

@@ -1,4 +1,6 @@
 // `muster ring` and `muster drain`, against a fake agent.
+#include <algorithm>
+
 #include "agent/core/ring/status.h"
 #include "agent/frontends/api/wire/value.h"
 #include "agent/platform/format/escape.h"
@@ -27,7 +29,7 @@ std::string fingerprint(const Agent& agent) {
 }
 
 std::size_t lines(const std::string& text) {
-    return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
+    return static_cast<std::size_t>(std::ranges::count(text, '\n'));
 }
 
 }  // namespace
@@ -252,7 +254,7 @@ TEST_CASE("LineReader: the lines do not depend on how the input arrives") {
     LineReader reader(terminal);
     std::vector<std::string> all;
     for (auto part = reader.read(); part && !part->empty(); part = reader.read())
-        all.insert(all.end(), part->begin(), part->end());
+        all.append_range(*part);
     CHECK(all == expected);
 }
 

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 #include "agent/platform/format/escape.h"
 #include "cli/commands/keys/fingerprint.h"
 #include "tests/unit/api/vectors.h"
@@ -110,7 +112,7 @@ TEST_CASE("next_step: no step partitions the members") {
                 if (!member.is_required() || (step.kind != Kind::Use && step.kind != Kind::Remove))
                     continue;
                 REQUIRE(member.keys);
-                CHECK(std::count(member.keys->begin(), member.keys->end(), key('B')) == 1);
+                CHECK(std::ranges::count(*member.keys, key('B')) == 1);
                 if (step.kind == Kind::Remove)
                     CHECK(encrypts(member) == key('B'));
             }

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 using namespace muster;
 using namespace muster::cli;
 using namespace std::chrono_literals;
@@ -36,7 +38,7 @@ TEST_CASE("trace: the text is a tree with escaped names") {
 
 TEST_CASE("trace: the JSON has one line per agent") {
     const std::string json = api::to_json_lines(trace().members);
-    CHECK(std::count(json.begin(), json.end(), '\n') == 6);
+    CHECK(std::ranges::count(json, '\n') == 6);
     CHECK(json.starts_with("{\"member\":\"n1\",\"from\":null,\"by_serf\":false,\"after_ms\":0"));
     CHECK(json.find("{\"member\":\"n2\",\"from\":\"n1\",\"by_serf\":false,\"after_ms\":1.2,"
                     "\"depth\":1,\"sending\":1}\n") != std::string::npos);

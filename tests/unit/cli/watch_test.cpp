@@ -98,7 +98,7 @@ Lines recording_command(const std::string& record, const std::string& what,
 }
 
 Lines operator+(Lines a, const Lines& b) {
-    a.insert(a.end(), b.begin(), b.end());
+    a.append_range(b);
     return a;
 }
 

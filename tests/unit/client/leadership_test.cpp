@@ -1,4 +1,6 @@
 // Leadership in the C++ client, against a fake agent that grants or refuses it.
+#include <algorithm>
+
 #include "agent/client/muster/client.h"
 #include "tests/unit/cli/agent.h"
 
@@ -26,8 +28,8 @@ election::Reply refused() {
 
 template <class Request>
 std::size_t count(const Agent& agent) {
-    return static_cast<std::size_t>(std::count_if(
-        agent.backend.leader_requests.begin(), agent.backend.leader_requests.end(),
+    return static_cast<std::size_t>(std::ranges::count_if(
+        agent.backend.leader_requests,
         [](const election::Request& each) { return std::holds_alternative<Request>(each); }));
 }
 

@@ -72,7 +72,7 @@ TEST_CASE("Coordinates: lists all coordinates sorted by name, including the loca
     for (const char* peer : {"n3", "n1"})
         coordinates.observe(peer, payload_of({}), 10ms);
     std::vector<Bytes> expected{"n1", "n3", own_name};
-    std::sort(expected.begin(), expected.end());
+    std::ranges::sort(expected);
     std::vector<Bytes> names;
     for (const auto& [name, coordinate] : coordinates.all()) {
         names.push_back(name);

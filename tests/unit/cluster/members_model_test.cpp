@@ -1,4 +1,5 @@
 // Compares the member table with a naive model under random operations.
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
 #include <optional>
@@ -118,8 +119,8 @@ private:
 void compare(const Members& members, Model& model, Members::Events& events) {
     // Simultaneous events may be emitted in any order.
     std::vector<std::string> emitted = summarize(events);
-    std::sort(emitted.begin(), emitted.end());
-    std::sort(model.emitted.begin(), model.emitted.end());
+    std::ranges::sort(emitted);
+    std::ranges::sort(model.emitted);
     REQUIRE(emitted == model.emitted);
     events.clear();
     model.emitted.clear();

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 #include "swim/base/random.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
@@ -288,7 +290,7 @@ TEST_CASE("Serf messages: random push/pull states round-trip") {
     names.reserve(40);
     for (std::uint64_t i = 0; i < 40; ++i)
         names.push_back(Bytes(random.below(70), 'x') + std::to_string(100 + i));
-    std::sort(names.begin(), names.end());
+    std::ranges::sort(names);
     PushPull state;
     state.ltime = random.next() >> random.below(64);
     state.event_ltime = random.next() >> random.below(64);

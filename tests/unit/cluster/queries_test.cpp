@@ -106,7 +106,7 @@ TEST_CASE("Queries: delivery and rebroadcast match Serf") {
         if (!step.at("filters").is_null())
             for (const json& filter : step.at("filters"))
                 filters.push_back(byte_string(filter));
-        query.filters.assign(filters.begin(), filters.end());
+        query.filters.assign_range(filters);
         const Bytes message = encoded(query);
         agent.receive_bytes(message);
         Strings told;

@@ -34,9 +34,9 @@ TEST_CASE("choose_relays: returns distinct members other than this node") {
     for (std::size_t count = 1; count <= 5; ++count) {
         auto chosen = choose_relays(members, "self", count, random);
         CHECK(chosen.size() == count);
-        std::sort(chosen.begin(), chosen.end());
-        CHECK(std::adjacent_find(chosen.begin(), chosen.end()) == chosen.end());
-        CHECK(std::find(chosen.begin(), chosen.end(), endpoint(0)) == chosen.end());
+        std::ranges::sort(chosen);
+        CHECK(std::ranges::adjacent_find(chosen) == chosen.end());
+        CHECK(std::ranges::find(chosen, endpoint(0)) == chosen.end());
     }
 }
 

@@ -1,6 +1,7 @@
 // Tests the import of a Serf agent's JSON configuration.
 #include "daemon/import/import_serf.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
 
@@ -69,8 +70,8 @@ Settings settings_of(const ImportResult& made) {
 }
 
 bool has_note(const ImportResult& made, std::string_view beginning) {
-    return std::any_of(made.notes.begin(), made.notes.end(),
-                       [&](const std::string& note) { return note.starts_with(beginning); });
+    return std::ranges::any_of(
+        made.notes, [&](const std::string& note) { return note.starts_with(beginning); });
 }
 
 }  // namespace

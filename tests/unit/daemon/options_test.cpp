@@ -10,9 +10,7 @@ namespace {
 
 std::size_t count(std::string_view section) {
     const std::vector<Option> options = all_options();
-    return static_cast<std::size_t>(
-        std::count_if(options.begin(), options.end(),
-                      [&](const Option& option) { return option.section == section; }));
+    return static_cast<std::size_t>(std::ranges::count(options, section, &Option::section));
 }
 
 }  // namespace

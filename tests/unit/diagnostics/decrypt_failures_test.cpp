@@ -73,8 +73,8 @@ TEST_CASE("DecryptFailures: forgets a sender after a success or the TTL") {
 TEST_CASE("DecryptFailures: a full table evicts the least active sender") {
     diagnostics::DecryptFailures table;
     const auto is_there = [&](const Endpoint& from) {
-        return std::any_of(table.senders().begin(), table.senders().end(),
-                           [&](const auto& sender) { return sender.from == from; });
+        return std::ranges::any_of(table.senders(),
+                                   [&](const auto& sender) { return sender.from == from; });
     };
     const Endpoint quiet = at("10.0.0.1");
     const Endpoint loud = at("10.0.0.2");

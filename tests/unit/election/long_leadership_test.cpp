@@ -1,4 +1,6 @@
 // State that a long-running leader must keep or discard.
+#include <algorithm>
+
 #include "agent/core/election/leader_lease.h"
 #include "agent/core/election/once.h"
 #include "tests/unit/election/test_cluster.h"
@@ -11,9 +13,8 @@ namespace {
 
 std::size_t handed_over(TestCluster& fixture, const std::string& name) {
     const std::vector<Event>& events = fixture.host(name).events;
-    return static_cast<std::size_t>(std::count_if(events.begin(), events.end(), [](const auto& e) {
-        return e.kind == Event::Kind::LeaderLost;
-    }));
+    return static_cast<std::size_t>(std::ranges::count_if(
+        events, [](const auto& e) { return e.kind == Event::Kind::LeaderLost; }));
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 // Rules outside the numbered schedules: voter changes, resignation, disks, two clusters and status.
 // Invariant I7 is in docs/internals/election.md.
+#include <algorithm>
+
 #include "tests/unit/election/test_cluster.h"
 
 using namespace muster;
@@ -47,8 +49,7 @@ Voter voter_at(TestCluster& fixture, const std::string& name) {
 
 bool happened(TestCluster& fixture, const std::string& name, Event::Kind kind) {
     const auto& events = fixture.host(name).events;
-    return std::any_of(events.begin(), events.end(),
-                       [kind](const Event& event) { return event.kind == kind; });
+    return std::ranges::contains(events, kind, &Event::kind);
 }
 
 }  // namespace

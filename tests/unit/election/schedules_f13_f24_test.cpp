@@ -1,6 +1,8 @@
 // The schedules F13 to F24, each of which breaks a simpler rule. They cover resignation, voter
 // changes, leader lookup, disks and recovery. The last tests cover replayed and forged messages.
 // The schedules are described in docs/internals/election.md.
+#include <algorithm>
+
 #include "agent/core/election/once.h"
 #include "swim/base/hash.h"
 #include "tests/unit/election/test_cluster.h"
@@ -100,9 +102,8 @@ TEST_CASE("Election: an Append that arrives after the Release renews no promise 
     TestCluster fixture = led_by_a();
     fixture.withhold("Append");
     fixture.run({"A"}, 150ms);
-    const SentMessage append =
-        *std::find_if(fixture.withheld.begin(), fixture.withheld.end(),
-                      [](const SentMessage& mail) { return mail.to == "B"; });
+    const SentMessage append = *std::ranges::find_if(
+        fixture.withheld, [](const SentMessage& mail) { return mail.to == "B"; });
     give_up(fixture, "A");
     CHECK(fixture.at("B").ballot().promise().until <= fixture.local("B"));
     fixture.withhold("AppendResponse");

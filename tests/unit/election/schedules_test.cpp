@@ -1,5 +1,7 @@
 // The schedules F1 to F12 (docs/internals/election.md, "Schedules"), run against the real code.
 // Each breaks a simpler rule, and comes from analysis, another project's bug or the model.
+#include <algorithm>
+
 #include "tests/unit/election/test_cluster.h"
 
 using namespace muster;
@@ -420,8 +422,8 @@ TEST_CASE("Election: a promise counts from when the message was read (F10)") {
     fixture.run({"A"}, 150ms);
     REQUIRE(!fixture.withheld.empty());
     // The message waits in B's socket for 300 ms. B reads the clock after the message.
-    const SentMessage late = *std::find_if(fixture.withheld.begin(), fixture.withheld.end(),
-                                           [](const SentMessage& mail) { return mail.to == "B"; });
+    const SentMessage late = *std::ranges::find_if(
+        fixture.withheld, [](const SentMessage& mail) { return mail.to == "B"; });
     fixture.pass(300ms);
     fixture.deliver(late);
     CHECK(fixture.at("B").ballot().promise().until == fixture.local("B") + 818ms);

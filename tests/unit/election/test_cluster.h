@@ -196,10 +196,10 @@ private:
         TestVoter& from = host(name);
         from.election->check(local(name));
         from.refused += out.refused;
-        from.events.insert(from.events.end(), out.events.begin(), out.events.end());
-        from.done.insert(from.done.end(), out.done.begin(), out.done.end());
-        from.notices.insert(from.notices.end(), out.notices.begin(), out.notices.end());
-        from.to_release.insert(from.to_release.end(), out.release.begin(), out.release.end());
+        from.events.append_range(out.events);
+        from.done.append_range(out.done);
+        from.notices.append_range(out.notices);
+        from.to_release.append_range(out.release);
         for (const Outgoing& message : out.messages) {
             const SentMessage mail{name, message.to_name, message.bytes};
             if (withheld_kinds_.count(to_string(mail.message().body)) != 0)

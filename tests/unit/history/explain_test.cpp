@@ -71,8 +71,7 @@ std::optional<Explanation> explain_n3(const std::vector<Change>& changes, const 
 }
 
 bool has_sentence(const Explanation& explanation, const std::string& sentence) {
-    const auto found =
-        std::find(explanation.sentences.begin(), explanation.sentences.end(), sentence);
+    const auto found = std::ranges::find(explanation.sentences, sentence);
     if (found == explanation.sentences.end())
         for (const std::string& each : explanation.sentences)
             UNSCOPED_INFO(each);

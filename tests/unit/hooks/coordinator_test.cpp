@@ -132,9 +132,7 @@ TEST_CASE("Coordinator: a hook with a filter gets the failure at an address that
     line.see("a", y_joins);
     line.see("a", x_joins("web", 2));
     const Calls calls = line.run_for(20s);
-    const auto count = [&](const char* call) {
-        return std::count(calls.begin(), calls.end(), call);
-    };
+    const auto count = [&](const char* call) { return std::ranges::count(calls, call); };
     CHECK(count("a: member-failed x") == (has_filter && is_taken ? 1 : 0));
     CHECK(count("a: member-leave x") == (is_taken ? 0 : 1));
     CHECK_THAT(calls.back(), Catch::Contains("member-join"));

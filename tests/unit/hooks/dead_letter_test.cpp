@@ -94,7 +94,7 @@ TEST_CASE("Dead letters: a replay is followed by the events that have replaced i
         CHECK(line.letter().overtaken_by == each.overtaken_by);
         line.replay();
         Calls expected{"a: " + (to_string(each.letter.kind) + (" " + each.letter.subject))};
-        expected.insert(expected.end(), each.repeats.begin(), each.repeats.end());
+        expected.append_range(each.repeats);
         CHECK(line.run_for(15s) == expected);
         CHECK(line['a'].db->waiting()->empty());
     }

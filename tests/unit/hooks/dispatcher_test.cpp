@@ -324,7 +324,7 @@ TEST_CASE("Dispatcher: a failure keeps its side of a split while the disk is ful
     world.pass(1s);
     world.until([&] { return world.status(0).done == 1 && world.status(1).waiting == 0; });
     std::vector<std::string> calls = lines_of(out);
-    std::sort(calls.begin(), calls.end());
+    std::ranges::sort(calls);
     using Calls = std::vector<std::string>;
     CHECK(calls == (was_large ? Calls{"fence yes", "log yes"} : Calls{"log no"}));
 }

@@ -50,7 +50,7 @@ std::set<std::string> names(const Invocation& given) {
 }
 
 std::size_t lines(const Bytes& text) {
-    return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
+    return static_cast<std::size_t>(std::ranges::count(text, '\n'));
 }
 
 // Returns tags made from `bytes`, truncated to fit the metadata limit.
@@ -81,7 +81,7 @@ TEST_CASE("make_invocation: hostile member data cannot inject variables or colum
     for (const std::string& entry : got.environment)
         CHECK(entry.find('\0') == std::string::npos);
     CHECK(lines(got.input) == 1);
-    CHECK(std::count(got.input.begin(), got.input.end(), '\t') == 3);
+    CHECK(std::ranges::count(got.input, '\t') == 3);
     REQUIRE(got.fd3_input);
     CHECK(lines(*got.fd3_input) == 1);
     const auto json = nlohmann::json::parse(*got.fd3_input);

@@ -276,9 +276,8 @@ private:
     }
 
     void take(const Scheduler::Actions& actions) {
-        batch_.outcomes.insert(batch_.outcomes.end(), actions.outcomes.begin(),
-                               actions.outcomes.end());
-        batch_.resync.insert(batch_.resync.end(), actions.resync.begin(), actions.resync.end());
+        batch_.outcomes.append_range(actions.outcomes);
+        batch_.resync.append_range(actions.resync);
     }
 
     void run_hooks(double chance_to_finish) {
@@ -332,7 +331,7 @@ private:
         const std::string& variable = run.invocation.environment.front();
         REQUIRE(variable.starts_with(prefix));
         for (Script& script : scripts_)
-            if (std::count(script.hooks.begin(), script.hooks.end(), *run.start.spec) > 0)
+            if (std::ranges::count(script.hooks, *run.start.spec) > 0)
                 script.run(variable.substr(prefix.size()), run.invocation.input);
     }
 

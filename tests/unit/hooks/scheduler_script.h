@@ -80,7 +80,7 @@ public:
             started.push_back(
                 start.attempt == 1 ? text : text + " (try " + std::to_string(start.attempt) + ")");
         }
-        resyncs_.insert(resyncs_.end(), out.resync.begin(), out.resync.end());
+        resyncs_.append_range(out.resync);
         take(out);
         // All due work is done, so an event loop that armed its timer now would not spin.
         REQUIRE(scheduler_.next_deadline(now_) > now_);
@@ -150,7 +150,7 @@ public:
         std::map<std::pair<std::string, Bytes>, Scheduler::RunId> at_once;
         for (const auto& [text, start] : running_) {
             ++count[start.spec->name];
-            REQUIRE(std::is_sorted(start.seqs.begin(), start.seqs.end()));
+            REQUIRE(std::ranges::is_sorted(start.seqs));
             for (const std::uint64_t seq : start.seqs) {
                 const Bytes& subject = subjects_.at({start.spec->name, seq});
                 const std::pair key(start.spec->name, subject);
@@ -158,8 +158,7 @@ public:
                 for (const auto& [other, ended] : ends_) {
                     const bool earlier = other.first == start.spec->name && other.second < seq &&
                                          subjects_.at(other) == subject;
-                    const bool together =
-                        std::binary_search(start.seqs.begin(), start.seqs.end(), other.second);
+                    const bool together = std::ranges::binary_search(start.seqs, other.second);
                     REQUIRE_FALSE((earlier && ended == 0 && !together));
                 }
             }
@@ -169,8 +168,7 @@ public:
     }
 
     bool has_pending_work() const {
-        return std::any_of(ends_.begin(), ends_.end(),
-                           [](const auto& each) { return each.second == 0; });
+        return std::ranges::any_of(ends_, [](const auto& each) { return each.second == 0; });
     }
     void check_ends() const {
         for (const auto& [delivery, ended] : ends_)

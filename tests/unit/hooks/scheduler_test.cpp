@@ -193,7 +193,7 @@ TEST_CASE("Scheduler: repeated failures open the breaker, which keeps the queue 
         CHECK(script.outcomes().empty());
         pause = std::min<Duration>(2 * pause, 10min);
     }
-    std::sort(tried.begin(), tried.end());
+    std::ranges::sort(tried);
     CHECK(std::unique(tried.begin(), tried.end()) - tried.begin() == 8);
     CHECK(script.status("h").waiting == 8);
     (void)script.wait_until_breaker("h");

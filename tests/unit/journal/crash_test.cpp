@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <thread>
@@ -137,7 +138,7 @@ std::uint64_t check_journal(const std::string& path) {
                 needed.push_back(each.delivery.seq);
         }
         // Every delivery's change is still readable.
-        std::sort(needed.begin(), needed.end());
+        std::ranges::sort(needed);
         needed.erase(std::unique(needed.begin(), needed.end()), needed.end());
         CHECK(there(db->changes(needed)).size() == needed.size());
     }

@@ -2,6 +2,7 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
@@ -472,7 +473,7 @@ TEST_CASE("Journal: rejects excess reads immediately and serves the rest") {
     world.write();
     while (answers.size() < 33)
         world.posts.run_one();
-    CHECK(std::count(answers.begin(), answers.end(), "a") == 32);
+    CHECK(std::ranges::count(answers, "a") == 32);
     CHECK(subjects(world.ask()->changes) == std::vector<Bytes>{"a", "b"});
 }
 

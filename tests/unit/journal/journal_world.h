@@ -112,7 +112,7 @@ struct World {
         while (true) {
             const Result<history::Page> page = ask(question);
             REQUIRE(page);
-            changes.insert(changes.end(), page->changes.begin(), page->changes.end());
+            changes.append_range(page->changes);
             if (!page->more)
                 return changes;
             question.from = page->next;

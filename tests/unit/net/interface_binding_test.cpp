@@ -93,7 +93,7 @@ TEST_CASE("InterfaceBinding: returns to its lease, but not to a virtual IP addre
     // Takes the last bytes of the addresses in the kernel's order, and returns the bound one's.
     const auto bound_among = [&](const std::vector<int>& hosts) {
         std::vector<net::HostAddress> own(hosts.size());
-        std::transform(hosts.begin(), hosts.end(), own.begin(), address);
+        std::ranges::transform(hosts, own.begin(), address);
         net::classify(own);
         for (int check = 0; check < 2; ++check) {
             binding.observe(own);

@@ -69,7 +69,7 @@ TEST_CASE("Resolver: resolves a name and applies the port to each address") {
     REQUIRE_FALSE(all[0].endpoints.empty());
     for (const Endpoint& endpoint : all[0].endpoints)
         CHECK((endpoint == v4 || endpoint == v6));
-    CHECK(std::count(all[0].endpoints.begin(), all[0].endpoints.end(), v4) <= 1);
+    CHECK(std::ranges::count(all[0].endpoints, v4) <= 1);
 }
 
 TEST_CASE("Resolver: rejects addresses in a family that is not bound") {

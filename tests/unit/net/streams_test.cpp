@@ -194,7 +194,7 @@ TEST_CASE("Streams: keeps concurrent streams separate") {
     for (std::uint32_t i = 1; i <= 50; ++i)
         one.open(i, at_two, ping(i));
     REQUIRE(loop.run_until([&] { return one.callbacks.size() == 50; }));
-    std::sort(one.callbacks.begin(), one.callbacks.end());
+    std::ranges::sort(one.callbacks);
     CHECK(std::unique(one.callbacks.begin(), one.callbacks.end()) == one.callbacks.end());
 }
 
@@ -557,8 +557,8 @@ TEST_CASE("Streams: adjacent stages of an encryption rollout interoperate") {
         after.open(1, at[i], ping(2));
         REQUIRE(
             loop.run_until([&] { return before.callbacks.size() + after.callbacks.size() >= 4; }));
-        CHECK(std::count(before.callbacks.begin(), before.callbacks.end(), "ack 1") == 1);
-        CHECK(std::count(after.callbacks.begin(), after.callbacks.end(), "ack 2") == 1);
+        CHECK(std::ranges::count(before.callbacks, "ack 1") == 1);
+        CHECK(std::ranges::count(after.callbacks, "ack 2") == 1);
     }
 }
 

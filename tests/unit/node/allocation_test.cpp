@@ -37,7 +37,7 @@ TEST_CASE("Node: handling a ping, an ack and known gossip allocates nothing once
         encode(swim::Alive{1, name, where.ip(), where.port(), Bytes("\xff\x80", 2), vsn},
                alives.back());
     }
-    parts.assign(alives.begin(), alives.end());
+    parts.assign_range(alives);
     Bytes gossip;
     swim::frame_packet(parts, {}, gossip);
     Bytes ping;

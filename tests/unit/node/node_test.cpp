@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 #include "swim/wire/codec.h"
 #include "swim/wire/stream.h"
 
@@ -121,9 +123,8 @@ TEST_CASE("Node: a query is sent if it fits into a packet, and is refused otherw
         REQUIRE(sent.error().text == refusal);
     }
     a.pass(2s);
-    CHECK(std::any_of(a.packets.begin(), a.packets.end(), [&](const Bytes& packet) {
-        return packet.find(query.payload) != Bytes::npos;
-    }));
+    CHECK(std::ranges::any_of(
+        a.packets, [&](const Bytes& packet) { return packet.find(query.payload) != Bytes::npos; }));
 }
 
 TEST_CASE("Node: a query over query_size_limit is refused with Serf's error") {

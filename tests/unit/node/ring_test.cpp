@@ -1,6 +1,8 @@
 // Tests drains, rings and ring status queries on one node (docs/ring.md).
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/node/internal_responder.h"
 #include "agent/core/node/node.h"
@@ -166,8 +168,7 @@ TEST_CASE("PendingResponses: bounds responses and spreads them out before their 
     CHECK(answers.take_due(now - 1ns).empty());
     const auto taken = answers.take_due(now + 100ms);
     CHECK(taken.size() == PendingResponses::max_pending);
-    CHECK(std::is_sorted(taken.begin(), taken.end(),
-                         [](const auto& a, const auto& b) { return a.at < b.at; }));
+    CHECK(std::ranges::is_sorted(taken, [](const auto& a, const auto& b) { return a.at < b.at; }));
     CHECK(taken.front().at < now + 20ms);
     CHECK(taken.back().at > now + 80ms);
     CHECK(answers.next_deadline() == never);

@@ -2,6 +2,7 @@
 // a whole node.
 #include "agent/core/node/snapshot.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <limits>
 
@@ -105,7 +106,7 @@ TEST_CASE("restore_members: keeps the most recent members when over the limit") 
                         one("here", Status::Alive, now - 9h)};
     const RestoredMembers restored = restore_members(now, snapshot, "n1", config);
     std::vector<Bytes> kept = names(restored.members);
-    std::sort(kept.begin(), kept.end());
+    std::ranges::sort(kept);
     CHECK(kept == std::vector<Bytes>{"here", "new"});
     CHECK(restored.forgotten == std::vector<Bytes>{"old"});
 }
@@ -563,8 +564,7 @@ TEST_CASE("Node: omits possibly stale members from push/pulls after a suspend") 
         REQUIRE(decoder.feed(replied.wire.replies.at(0).bytes) ==
                 swim::StreamDecoder::Progress::Done);
         const auto& nodes = std::get<swim::PushPullMessage>(decoder.message()).nodes;
-        return std::any_of(nodes.begin(), nodes.end(),
-                           [&](const swim::NodeState& node) { return node.name == name; });
+        return std::ranges::contains(nodes, name, &swim::NodeState::name);
     };
     fixture.node.set_wall(fixture.at, 500'000h);
     CHECK(tells_of("n2"));
@@ -576,7 +576,7 @@ TEST_CASE("Node: omits possibly stale members from push/pulls after a suspend") 
     fixture.opens.clear();
     fixture.pass(3s);
     const auto exchanges = [&] {
-        return std::count_if(fixture.opens.begin(), fixture.opens.end(), [](const auto& open) {
+        return std::ranges::count_if(fixture.opens, [](const auto& open) {
             swim::StreamDecoder decoder;
             return decoder.feed(open.bytes) == swim::StreamDecoder::Progress::Done &&
                    std::holds_alternative<swim::PushPullMessage>(decoder.message());

@@ -27,9 +27,8 @@ ImportResult import_json(const std::string& json) {
 }
 
 bool mentions(const std::vector<std::string>& messages, const std::string& phrase) {
-    return std::any_of(messages.begin(), messages.end(), [&](const std::string& each) {
-        return each.find(phrase) != std::string::npos;
-    });
+    return std::ranges::any_of(
+        messages, [&](const std::string& each) { return each.find(phrase) != std::string::npos; });
 }
 
 }  // namespace

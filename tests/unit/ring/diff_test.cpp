@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 #include "tests/unit/ring/naive.h"
 
 using namespace muster;
@@ -79,8 +81,7 @@ TEST_CASE("Ring difference: matches a naive comparison of every arc for vnode ri
           naive_moves(Naive(old_function, before), Naive(new_function, after)));
     CHECK(found.moved == sum(found.moves));
     CHECK(found.moved == moved_share(*old_ring, *new_ring));
-    CHECK(std::is_sorted(found.moves.begin(), found.moves.end(),
-                         [](const Move& a, const Move& b) { return a.share > b.share; }));
+    CHECK(std::ranges::is_sorted(found.moves, std::greater(), &Move::share));
 }
 
 TEST_CASE("Ring difference: empty rings are equal, and filling one moves the whole circle") {

@@ -32,7 +32,7 @@ public:
     std::vector<Bytes> walk(const Bytes& key) const {
         std::vector<Bytes> names;
         const auto meet = [&names](const Bytes& name) {
-            if (std::find(names.begin(), names.end(), name) == names.end())
+            if (std::ranges::find(names, name) == names.end())
                 names.push_back(name);
         };
         if (function_.algorithm == Algorithm::Rendezvous) {
@@ -46,7 +46,7 @@ public:
                 if (member.weight > 0)
                     scores.emplace_back(score, name);
             }
-            std::sort(scores.begin(), scores.end(), [](const auto& a, const auto& b) {
+            std::ranges::sort(scores, [](const auto& a, const auto& b) {
                 return a.first != b.first ? a.first > b.first : a.second < b.second;
             });
             for (const auto& [score, name] : scores)
@@ -66,7 +66,7 @@ public:
         std::vector<Bytes> names = walk(key);
         if (wanted.distinct_zones) {
             std::set<Bytes> taken;
-            std::stable_partition(names.begin(), names.end(), [&](const Bytes& name) {
+            std::ranges::stable_partition(names, [&](const Bytes& name) {
                 return taken.insert(members_.at(name).zone).second;
             });
         }

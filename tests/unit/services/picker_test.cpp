@@ -53,7 +53,7 @@ std::string picks(Picker& picker, Pick request, int times = 1) {
 }
 
 std::string sorted(std::string text) {
-    std::sort(text.begin(), text.end());
+    std::ranges::sort(text);
     return text;
 }
 
@@ -104,7 +104,7 @@ TEST_CASE("Picker: an instance that keeps returning is neither starved nor flood
 TEST_CASE("Picker: random picks are in proportion to the weights") {
     Picker picker = picker_with({{"a", "80/up/3"}, {"b"}});
     const std::string members = picks(picker, {.strategy = Strategy::Random}, 4000);
-    CHECK(std::count(members.begin(), members.end(), 'a') == Approx(3000).margin(120));
+    CHECK(std::ranges::count(members, 'a') == Approx(3000).margin(120));
 }
 
 TEST_CASE("Picker: nearest puts this host first and unknown distances last") {

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 #include "agent/features/services/picker.h"
 #include "tests/support/sample_cluster.h"
 
@@ -69,7 +71,7 @@ struct RoutedCluster : SampleCluster {
              picker.pick({"web", strategy, "key", 9, std::move(filter)}).instances) {
             names += picker.catalog().member(ref);
         }
-        std::sort(names.begin(), names.end());
+        std::ranges::sort(names);
         return names;
     }
 

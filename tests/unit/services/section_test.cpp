@@ -121,7 +121,7 @@ TEST_CASE("Roster: registered instances do not lock attached ones out") {
         attached.push_back({{{"web", std::to_string(attached.size())}, 80}});
     const std::vector<Offer> registered = numbered_offers(50);
     std::vector<Offer> all = registered;
-    all.insert(all.end(), attached.begin(), attached.end());
+    all.append_range(attached);
 
     SECTION("after a reboot, the attached ones get their tags back") {
         const Roster before = Roster().with(attached, {}).with(all, {});

@@ -4,6 +4,7 @@
 #include <sqlite3.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
 #include <set>
 
@@ -62,8 +63,8 @@ void save(StateDb& db, const SnapshotDelta& change) {
 
 void check_same(Snapshot read, Snapshot written) {
     const auto by_name = [](const SavedMember& a, const SavedMember& b) { return a.name < b.name; };
-    std::sort(read.members.begin(), read.members.end(), by_name);
-    std::sort(written.members.begin(), written.members.end(), by_name);
+    std::ranges::sort(read.members, by_name);
+    std::ranges::sort(written.members, by_name);
     CHECK(read.name == written.name);
     CHECK(read.advertise == written.advertise);
     CHECK(read.incarnation == written.incarnation);

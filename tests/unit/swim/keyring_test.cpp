@@ -208,7 +208,7 @@ TEST_CASE("Key: memory is zeroed by wipe and on destruction") {
 
     alignas(Key) std::array<char, sizeof(Key)> place{};
     Key* made = new (place.data()) Key(key_of('k', 32));
-    CHECK(std::count(place.begin(), place.end(), 'k') == 32);
+    CHECK(std::ranges::count(place, 'k') == 32);
     made->~Key();
-    CHECK(std::count(place.begin(), place.end(), 'k') == 0);
+    CHECK(std::ranges::count(place, 'k') == 0);
 }

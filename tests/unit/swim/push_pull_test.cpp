@@ -64,7 +64,7 @@ TEST_CASE("PushPull: merges a large state in batches and acks pings between them
         }
         s.swim().receive_stream(s.now, {4, true}, endpoint(9), remote, s.out);
         // The remaining batches must not refer to the original buffers.
-        std::fill(names.begin(), names.end(), "gone");
+        std::ranges::fill(names, "gone");
     }
     for (const std::size_t known : {std::size_t{1'000}, std::size_t{2'000}}) {
         CHECK(met() == known);

@@ -120,7 +120,7 @@ TEST_CASE("RecentBroadcasts: stays bounded in a flood, and offers the newest IDs
         REQUIRE(ids.size() == max_message_ids);
         CHECK(ids[32] == message_id(event(5000 - 32)));
         CHECK(ids.back() == message_id(event(4999)));
-        seen.insert(ids.begin(), ids.end());
+        seen.insert_range(ids);
     }
     CHECK(seen.size() > 2 * max_message_ids);
 }

@@ -46,8 +46,7 @@ const std::vector<Vector>& vectors() {
 }
 
 Bytes vector_bytes(std::string_view name) {
-    const auto found = std::find_if(vectors().begin(), vectors().end(),
-                                    [name](const Vector& vector) { return vector.name == name; });
+    const auto found = std::ranges::find(vectors(), name, &Vector::name);
     INFO(name);
     REQUIRE(found != vectors().end());
     return found->bytes;

@@ -111,7 +111,7 @@ Nonce nonce_of(const json& means) {
     if (means.contains("encrypt")) {
         const Bytes bytes = bytes_of(means.at("encrypt").at("nonce"));
         REQUIRE(bytes.size() == nonce.size());
-        std::copy(bytes.begin(), bytes.end(), nonce.begin());
+        std::ranges::copy(bytes, nonce.begin());
     }
     return nonce;
 }
@@ -122,7 +122,7 @@ bool is_version_0(const json& means) {
 
 bool has_layer(const json& means, const char* layer) {
     const json& layers = means.at("layers");
-    return std::find(layers.begin(), layers.end(), layer) != layers.end();
+    return std::ranges::find(layers, layer) != layers.end();
 }
 
 // Returns a packet's messages, with each compressed part replaced by its contents.
@@ -396,7 +396,7 @@ TEST_CASE("memberlist vectors: the same msgpack encodings are accepted and rejec
     for (const Case& vector : cases("msgpack")) {
         INFO(vector.name);
         const json& by = vector.means.at("accepted_by");
-        const bool accepted = std::find(by.begin(), by.end(), "HEAD") != by.end();
+        const bool accepted = std::ranges::find(by, "HEAD") != by.end();
         checks.at(vector.means.at("struct"))(vector, accepted);
         refused += accepted ? 0U : 1U;
     }

@@ -29,8 +29,8 @@ Direction difference(const Direction& a, const Direction& b) {
 
 Direction scaled(const Direction& vec, double factor) {
     Direction result{};
-    std::transform(vec.begin(), vec.end(), result.begin(),
-                   [&](double component) { return component * factor; });
+    std::ranges::transform(vec, result.begin(),
+                           [&](double component) { return component * factor; });
     return result;
 }
 
@@ -59,7 +59,7 @@ struct AsDirection : swim::AsList<coordinate_dimensions> {
             error.reason = "wrong number of dimensions";
             return false;
         }
-        return std::all_of(vec.begin(), vec.end(), [&](double& v) { return in.read_double(v); });
+        return std::ranges::all_of(vec, [&](double& v) { return in.read_double(v); });
     }
 };
 
@@ -73,7 +73,7 @@ constexpr Field<CoordinateBody> coordinate_fields[] = {
 }  // namespace
 
 bool Coordinate::is_valid() const {
-    return std::all_of(vec.begin(), vec.end(), [](double v) { return std::isfinite(v); }) &&
+    return std::ranges::all_of(vec, [](double v) { return std::isfinite(v); }) &&
            std::isfinite(error) && std::isfinite(adjustment) && std::isfinite(height);
 }
 

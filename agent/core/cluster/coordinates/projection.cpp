@@ -16,13 +16,13 @@ double dot(const Axis& a, const Axis& b) {
 }
 
 bool is_plausible(const Coordinate& coordinate) {
-    return std::all_of(coordinate.vec.begin(), coordinate.vec.end(),
-                       [](double part) { return std::abs(part) <= max_coordinate; });
+    return std::ranges::all_of(coordinate.vec,
+                               [](double part) { return std::abs(part) <= max_coordinate; });
 }
 
 Axis minus(const Axis& a, const Axis& b) {
     Axis difference{};
-    std::transform(a.begin(), a.end(), b.begin(), difference.begin(), std::minus<>());
+    std::ranges::transform(a, b, difference.begin(), std::minus<>());
     return difference;
 }
 
@@ -43,10 +43,10 @@ Axis principal_axis(const Covariance& covariance) {
             part /= length;
         axis = next;
     }
-    const auto largest = std::max_element(
-        axis.begin(), axis.end(), [](double a, double b) { return std::abs(a) < std::abs(b); });
+    const auto largest = std::ranges::max_element(
+        axis, [](double a, double b) { return std::abs(a) < std::abs(b); });
     if (*largest < 0)
-        std::transform(axis.begin(), axis.end(), axis.begin(), std::negate<>());
+        std::ranges::transform(axis, axis.begin(), std::negate<>());
     return axis;
 }
 

@@ -51,7 +51,7 @@ double Vivaldi::filter(Samples& samples, double seconds) {
     // Pad with infinity and sort the whole array, so that g++ knows the size of the sorted range.
     std::fill(sorted.begin() + static_cast<std::ptrdiff_t>(samples.count), sorted.end(),
               std::numeric_limits<double>::infinity());
-    std::sort(sorted.begin(), sorted.end());
+    std::ranges::sort(sorted);
     return sorted[samples.count / 2];
 }
 

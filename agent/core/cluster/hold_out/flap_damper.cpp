@@ -11,8 +11,8 @@ namespace {
 constexpr unsigned repeat_offence = 2;
 
 std::size_t recent(const std::vector<TimePoint>& times, TimePoint now) {
-    return static_cast<std::size_t>(std::count_if(
-        times.begin(), times.end(), [now](TimePoint time) { return now - time < flap_window; }));
+    return static_cast<std::size_t>(
+        std::ranges::count_if(times, [now](TimePoint time) { return now - time < flap_window; }));
 }
 
 }  // namespace
@@ -99,9 +99,8 @@ void FlapDamper::suspected(BytesView name) {
 
 bool FlapDamper::hold_degraded(TimePoint now, BytesView name, LamportTime latest_intent,
                                const Circumstances& circumstances) {
-    const auto others = std::count_if(records_.begin(), records_.end(), [](const Entry& entry) {
-        return entry.second.hold == HoldReason::Degraded;
-    });
+    const auto others = std::ranges::count_if(
+        records_, [](const Entry& entry) { return entry.second.hold == HoldReason::Degraded; });
     Entry& entry = *records_.try_emplace(Bytes(name)).first;
     if (entry.second.hold || circumstances.observer_impaired ||
         static_cast<std::size_t>(others) + 1 >= outage_size(circumstances.members) ||

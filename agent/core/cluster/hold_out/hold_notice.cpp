@@ -25,7 +25,7 @@ Bytes encode_hold_notice(const HoldNotice& notice, const Endpoint& from) {
     Query query;
     query.ip = from.ip();
     query.port = from.port();
-    query.filters.assign(filters->begin(), filters->end());
+    query.filters.assign_range(*filters);
     query.flags = query_is_not_rebroadcast;
     query.name = hold_query;
     query.payload = payload;

@@ -63,8 +63,7 @@ void ForcedLeaves::add(RequestId request, BroadcastId id, TimePoint deadline) {
 }
 
 void ForcedLeaves::transmitted(BroadcastId id, std::vector<RequestDone>& done) {
-    const auto waiting = std::find_if(waiting_.begin(), waiting_.end(),
-                                      [id](const Waiting& each) { return each.id == id; });
+    const auto waiting = std::ranges::find(waiting_, id, &Waiting::id);
     if (waiting != waiting_.end()) {
         finish(waiting->request, "", done);
         waiting_.erase(waiting);
@@ -72,8 +71,8 @@ void ForcedLeaves::transmitted(BroadcastId id, std::vector<RequestDone>& done) {
 }
 
 void ForcedLeaves::tick(TimePoint now, std::vector<RequestDone>& done) {
-    const auto late = std::find_if(waiting_.begin(), waiting_.end(),
-                                   [now](const Waiting& each) { return now < each.deadline; });
+    const auto late =
+        std::ranges::find_if(waiting_, [now](const Waiting& each) { return now < each.deadline; });
     std::for_each(waiting_.begin(), late, [&done](const Waiting& each) {
         finish(each.request, "timed out broadcasting node removal", done);
     });

@@ -48,8 +48,8 @@ const char* query_name(KeyAction action) {
 }
 
 std::optional<KeyAction> key_action(BytesView query_name) {
-    const auto found = std::find_if(query_names.begin(), query_names.end(),
-                                    [&](const auto& each) { return query_name == each.second; });
+    const auto found = std::ranges::find_if(
+        query_names, [&](const auto& each) { return query_name == each.second; });
     return found != query_names.end() ? std::optional(found->first) : std::nullopt;
 }
 
@@ -67,7 +67,7 @@ void KeyRounds::add(LamportTime ltime, RequestId request, const std::vector<Byte
     Round round;
     round.report.request = request;
     round.report.members = alive.size();
-    round.silent.insert(alive.begin(), alive.end());
+    round.silent.insert_range(alive);
     rounds_.emplace(ltime, std::move(round));
 }
 
@@ -130,7 +130,7 @@ KeyReport KeyRounds::finish(LamportTime ltime) {
     const auto found = rounds_.find(ltime);
     MUSTER_ASSERT(found != rounds_.end());
     KeyReport report = std::move(found->second.report);
-    report.silent.assign(found->second.silent.begin(), found->second.silent.end());
+    report.silent.assign_range(found->second.silent);
     rounds_.erase(found);
     const auto of_all = [&](std::size_t count) {
         return std::to_string(count) + "/" + std::to_string(report.members) + " nodes reported ";

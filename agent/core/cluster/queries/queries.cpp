@@ -120,7 +120,7 @@ Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
     Query query;
     query.ip = self->endpoint.ip();
     query.port = self->endpoint.port();
-    query.filters.assign(filters->begin(), filters->end());
+    query.filters.assign_range(*filters);
     query.flags = (spec.wants_acks ? query_wants_ack : 0) |
                   (spec.wants_outcomes ? query_wants_outcome | query_wants_progress : 0) |
                   (spec.wants_all_hooks ? query_wants_all_hooks : 0);

@@ -37,7 +37,7 @@ Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
     std::vector<Bytes> filters;
     if (!spec.filter_nodes.empty()) {
         NodeFilter nodes;
-        nodes.names.assign(spec.filter_nodes.begin(), spec.filter_nodes.end());
+        nodes.names.assign_range(spec.filter_nodes);
         encode(nodes, filters.emplace_back());
     }
     std::uint64_t cost = 0;

@@ -54,7 +54,7 @@ std::vector<Bytes> selected_members(const QueryRequest& spec, const Members& mem
             steps += filter.second.cost(value.size());
             return steps <= max_steps && filter.second.matches(value);
         };
-        if (std::all_of(regexes.begin(), regexes.end(), matches))
+        if (std::ranges::all_of(regexes, matches))
             selected.push_back(name);
         if (steps > max_steps)
             return {};

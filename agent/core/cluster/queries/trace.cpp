@@ -68,8 +68,7 @@ void Trace::tighten(Hops& hops) {
     std::vector<Hop*> all;
     for (auto& [name, hop] : hops)
         all.push_back(&hop);
-    std::sort(all.begin(), all.end(),
-              [](const Hop* a, const Hop* b) { return a->after < b->after; });
+    std::ranges::sort(all, {}, &Hop::after);
     for (const Hop* hop : all) {
         for (auto parent = hops.find(hop->from);
              parent != hops.end() && parent->second.sending == hop->sending &&
@@ -116,7 +115,7 @@ std::vector<TraceNode> Trace::tree() const {
                 continue;
             tree.push_back(describe(hops, name, depth));
             std::vector<Bytes>& below = children[name];
-            std::stable_sort(below.begin(), below.end(), [&](const Bytes& a, const Bytes& b) {
+            std::ranges::stable_sort(below, [&](const Bytes& a, const Bytes& b) {
                 return hops.at(a).after > hops.at(b).after;
             });
             for (const Bytes& each : below)

@@ -135,7 +135,7 @@ std::size_t ReconnectList::max_failures_per_day() const {
     failures.reserve(entries_.size());
     for (const auto& [name, entry] : entries_)
         failures.push_back(entry.failed);
-    std::sort(failures.begin(), failures.end());
+    std::ranges::sort(failures);
     std::size_t peak = 0;
     auto first = failures.begin();
     for (auto last = first; last != failures.end(); ++last) {

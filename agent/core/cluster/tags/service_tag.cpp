@@ -77,7 +77,7 @@ Endpoint ServiceTag::endpoint(const Endpoint& member) const {
 
 std::optional<Endpoint> parse_service_address(BytesView text) {
     // Endpoint::parse() also accepts brackets, and a port after an IPv4 address.
-    if (text.starts_with('[') || std::count(text.begin(), text.end(), ':') == 1)
+    if (text.starts_with('[') || std::ranges::count(text, ':') == 1)
         return std::nullopt;
     const Result<Endpoint> parsed = Endpoint::parse(text, 0);
     if (!parsed || parsed->is_unspecified() || parsed->is_wildcard())
@@ -106,8 +106,7 @@ std::vector<ServiceTag> service_tags(const Tags& tags) {
     for (const auto& [key, value] : tags)
         if (std::optional<ServiceTag> tag = parse_service_tag(key, value))
             found.push_back(*std::move(tag));
-    std::sort(found.begin(), found.end(),
-              [](const ServiceTag& a, const ServiceTag& b) { return a.name < b.name; });
+    std::ranges::sort(found, std::less(), &ServiceTag::name);
     return found;
 }
 
@@ -117,7 +116,7 @@ bool may_have_service_tags(BytesView meta) {
 
 bool offers_service(const Tags& tags, BytesView service) {
     const std::vector<ServiceTag> offered = service_tags(tags);
-    return std::any_of(offered.begin(), offered.end(), [service](const ServiceTag& tag) {
+    return std::ranges::any_of(offered, [service](const ServiceTag& tag) {
         return tag.up && tag.name.service == service;
     });
 }

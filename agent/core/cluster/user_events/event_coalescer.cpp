@@ -48,7 +48,7 @@ TimePoint EventCoalescer::next_deadline() const {
 void EventCoalescer::flush(std::vector<IncomingEvent>& ready) {
     const auto first = static_cast<std::ptrdiff_t>(ready.size());
     for (auto& [name, events] : latest_)
-        std::move(events.begin(), events.end(), std::back_inserter(ready));
+        std::ranges::move(events, std::back_inserter(ready));
     std::stable_sort(
         ready.begin() + first, ready.end(),
         [](const IncomingEvent& a, const IncomingEvent& b) { return a.ltime < b.ltime; });

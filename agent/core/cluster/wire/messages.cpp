@@ -103,8 +103,7 @@ constexpr Field<PushPull> push_pull_fields[] = {
 
 // Sorts by name and removes duplicates. The last duplicate wins, as in Serf's map.
 void sort_by_name(std::vector<PushPull::StatusTime>& times) {
-    std::stable_sort(times.begin(), times.end(),
-                     [](const auto& a, const auto& b) { return a.name < b.name; });
+    std::ranges::stable_sort(times, [](const auto& a, const auto& b) { return a.name < b.name; });
     std::size_t kept = 0;
     for (const PushPull::StatusTime& time : times) {
         if (kept > 0 && times[kept - 1].name == time.name)
@@ -117,8 +116,8 @@ void sort_by_name(std::vector<PushPull::StatusTime>& times) {
 }  // namespace
 
 LamportTime status_ltime(const PushPull& state, BytesView name) {
-    const auto entry = std::lower_bound(
-        state.status_ltimes.begin(), state.status_ltimes.end(), name,
+    const auto entry = std::ranges::lower_bound(
+        state.status_ltimes, name,
         [](const PushPull::StatusTime& time, BytesView key) { return time.name < key; });
     return entry != state.status_ltimes.end() && entry->name == name ? entry->ltime : 0;
 }

@@ -64,7 +64,7 @@ void CallLog::evict_oldest(bool user_events) {
     for (const auto& [subject, entry] : entries_)
         if ((entry.value == value::done) == user_events)
             by_age.emplace_back(entry.stamp, subject);
-    std::sort(by_age.begin(), by_age.end(), std::greater<>());
+    std::ranges::sort(by_age, std::greater<>());
     for (std::size_t i = min_retained; i < by_age.size(); ++i) {
         entries_.erase(by_age[i].second);
         writes_[by_age[i].second].reset();

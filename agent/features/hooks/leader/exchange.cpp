@@ -44,7 +44,7 @@ void Exchange::announce(std::uint64_t subject, std::uint64_t topic) {
 void Exchange::send_announcements(Timestamp now, const Describe& describe) {
     for (const auto& peer : peers_) {
         const auto is_to_peer = [&](const auto& each) { return each.second.member == peer.first; };
-        if (peer.second.sent < announced_ && std::none_of(open_.begin(), open_.end(), is_to_peer))
+        if (peer.second.sent < announced_ && std::ranges::none_of(open_, is_to_peer))
             ask(now, peer.first, /*is_in_poll=*/false, describe);
     }
 }
@@ -56,7 +56,7 @@ void Exchange::ask(Timestamp now, const Bytes& member, bool is_in_poll, const De
     std::map<std::uint64_t, std::uint64_t> subjects(
         recent_.end() - static_cast<std::ptrdiff_t>(unknown), recent_.end());
     if (is_in_poll)
-        subjects.insert(poll_.subjects.begin(), poll_.subjects.end());
+        subjects.insert_range(poll_.subjects);
     LogMessage message{hook_, next_serial(now)};
     for (const auto& [subject, topic] : subjects)
         message.reports.push_back(describe(subject, topic));
@@ -109,7 +109,7 @@ std::optional<LogMessage> Exchange::on_reply(Timestamp now, const Question& ques
         send(now, leader_, /*is_in_poll=*/true, Bytes(progress_question) + hook_);
     }
     const auto is_in_poll = [](const auto& each) { return each.second.is_in_poll; };
-    if (std::none_of(open_.begin(), open_.end(), is_in_poll))
+    if (std::ranges::none_of(open_, is_in_poll))
         poll_.expires = now.monotonic + Poll::validity;
     return message;
 }

@@ -72,7 +72,7 @@ Bytes encode(const LogMessage& message) {
         write_report(report, out);
     // The ages follow the reports, and are left out if all are zero.
     const auto has_age = [](const Report& each) { return each.assumed_for > Duration::zero(); };
-    if (std::any_of(message.reports.begin(), message.reports.end(), has_age)) {
+    if (std::ranges::any_of(message.reports, has_age)) {
         for (const Report& report : message.reports) {
             const auto age = static_cast<std::uint64_t>(report.assumed_for / age_unit);
             swim::write_uint(std::min(age, max_age), out);

@@ -21,8 +21,7 @@ std::uint64_t hash_of(const std::vector<Bytes>& parts) {
 }
 
 bool selects_any(const Filter& filter, std::initializer_list<Kind> kinds) {
-    return std::any_of(kinds.begin(), kinds.end(),
-                       [&](Kind kind) { return filter.on().contains(kind, {}); });
+    return std::ranges::any_of(kinds, [&](Kind kind) { return filter.on().contains(kind, {}); });
 }
 
 Observation state_of(const std::vector<Bytes>& subject, std::uint64_t value) {

@@ -13,7 +13,7 @@ constexpr Duration expiry_interval = std::chrono::hours(1);
 
 std::map<std::string, std::size_t> RemovedLetters::counts(const std::vector<Spec>& specs) const {
     std::map<std::string, std::size_t> removed = expected_;
-    removed.insert(journal_.dead_letters().begin(), journal_.dead_letters().end());
+    removed.insert_range(journal_.dead_letters());
     for (const Spec& spec : specs)
         removed.erase(spec.name);
     return removed;

@@ -31,9 +31,7 @@ inline Bytes hide_secrets(const Spec& spec, BytesView output) {
 // Versions before 0.5.0 stored a dead letter's output with its secrets. A hook that is no longer
 // configured may have been renamed, so its letters hide the secrets of all hooks.
 inline void hide_stored_secrets(std::span<const Spec> specs, history::DeadLetter& letter) {
-    const auto own = std::find_if(specs.begin(), specs.end(), [&](const Spec& spec) {
-        return spec.name == letter.delivery.hook;
-    });
+    const auto own = std::ranges::find(specs, letter.delivery.hook, &Spec::name);
     letter.output =
         own != specs.end() ? hide_secrets(*own, letter.output) : hide_secrets(specs, letter.output);
 }

@@ -11,7 +11,7 @@ void DelayedJoins::filter(TimePoint now, std::vector<swim::StreamOpen>& opens) {
         return;
     std::erase_if(until_, [now](const auto& each) { return now >= each.second; });
     std::vector<swim::StreamOpen> all = std::exchange(held_, {});
-    std::move(opens.begin(), opens.end(), std::back_inserter(all));
+    std::ranges::move(opens, std::back_inserter(all));
     opens.clear();
     for (swim::StreamOpen& open : all) {
         const bool waits = open.kind == swim::MessageType::PushPull && is_delayed(open.to);

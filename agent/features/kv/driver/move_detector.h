@@ -34,7 +34,7 @@ public:
         if (peer_root == own_root || (peer_root == 0 && credential_ == NewCredential::Label))
             return false;
         // One former member proves nothing, because it may have moved first.
-        return std::any_of(table.entries().begin(), table.entries().end(), [&](const auto& each) {
+        return std::ranges::any_of(table.entries(), [&](const auto& each) {
             return each->is_live() && each->name != self &&
                    !former_members_.contains({each->name, each->endpoint.plain()});
         });

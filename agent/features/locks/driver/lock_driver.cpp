@@ -62,7 +62,7 @@ bool is_probe_of_voter_without_annex(const locks::Outgoing& message,
     if (request == nullptr || request->term != locks::probe_term || !state.lease())
         return false;
     const auto& voters = state.state().record->voters;
-    return std::none_of(voters.begin(), voters.end(), [&](const election::Voter& voter) {
+    return std::ranges::none_of(voters, [&](const election::Voter& voter) {
         const auto* peer = state.lease()->peer(voter.id);
         return voter.name == message.to.member && peer != nullptr && peer->supports_annex;
     });

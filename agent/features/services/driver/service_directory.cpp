@@ -24,8 +24,8 @@ void ServiceDirectory::poll(TimePoint now, const std::vector<Bytes>& touched, Ef
         return;
     is_loading_ = false;
     // Wake the clients that wait for the end of the period.
-    if (std::any_of(members_.begin(), members_.end(),
-                    [](const auto& each) { return !each.second->section.body(); })) {
+    if (std::ranges::any_of(members_,
+                            [](const auto& each) { return !each.second->section.body(); })) {
         cluster_.raise_index();
     }
 }
@@ -79,7 +79,7 @@ std::vector<services::Host> hosts_of(const Node& node) {
     std::vector<MemberView> views;
     node.members(views);
     std::vector<services::Host> all(views.size());
-    std::transform(views.begin(), views.end(), all.begin(), host_of);
+    std::ranges::transform(views, all.begin(), host_of);
     return all;
 }
 

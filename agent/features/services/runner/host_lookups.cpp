@@ -39,7 +39,7 @@ void HostLookups::on_answer(const std::string& name, const net::Resolved& answer
 
 // REQUIRES: some host is not resolving.
 void HostLookups::forget_oldest() {
-    hosts_.erase(std::min_element(hosts_.begin(), hosts_.end(), [](const auto& a, const auto& b) {
+    hosts_.erase(std::ranges::min_element(hosts_, [](const auto& a, const auto& b) {
         return std::pair(a.second.is_resolving, a.second.used_at) <
                std::pair(b.second.is_resolving, b.second.used_at);
     }));

@@ -26,7 +26,7 @@ Result<Connection> open(const Target& target) {
             target.cancel_fd);
     }
     const auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
-    const auto found = std::find_if(target.sockets.begin(), target.sockets.end(), exists);
+    const auto found = std::ranges::find_if(target.sockets, exists);
     return Connection::open_unix(found != target.sockets.end() ? *found : target.sockets.at(0),
                                  target.cancel_fd);
 }

@@ -34,7 +34,7 @@ void send_attempt(MessagingBackend& messaging, const std::shared_ptr<RunningBroa
         if (!timed_out)
             return;
         if (silent.size() <= max_named_recipients)
-            running->query.filter_nodes.assign(silent.begin(), silent.end());
+            running->query.filter_nodes.assign_range(silent);
         send_attempt(messaging, running, attempt + 1);
     };
     const Result<cluster::LamportTime> ltime = messaging.query(running->query, on_reply);

@@ -62,9 +62,8 @@ Result<void> InstanceList::begin_reply() {
     catalog_->apply_tiers(selected_);
     if (request_.healthy)
         std::erase_if(selected_, [](auto ref) { return !ref.healthy(); });
-    head_.incomplete.assign(incomplete_.begin(), incomplete_.end());
-    const bool has_healthy =
-        std::any_of(selected_.begin(), selected_.end(), [](auto ref) { return ref.healthy(); });
+    head_.incomplete.assign_range(incomplete_);
+    const bool has_healthy = std::ranges::any_of(selected_, [](auto ref) { return ref.healthy(); });
     if (auto ready = check_list_ready(request_, head_, has_healthy); !ready)
         return ready;
     encoder_ = format::make_encoder(encoding_, *body_);

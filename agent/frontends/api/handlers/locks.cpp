@@ -53,8 +53,8 @@ JobsReply named_jobs(std::vector<locks::JobEntry> jobs,
                      const std::vector<history::Change>& events) {
     for (const history::Change& event : events) {
         const std::uint64_t hash = locks::make_job({event.subject}).hash;
-        const auto job = std::partition_point(
-            jobs.begin(), jobs.end(), [hash](const auto& each) { return each.hash < hash; });
+        const auto job = std::ranges::partition_point(
+            jobs, [hash](const auto& each) { return each.hash < hash; });
         if (job == jobs.end() || job->hash != hash)
             continue;
         job->name = event.subject;
@@ -72,7 +72,7 @@ void list_jobs(Backend& backend, NoBody, const Call<JobsReply>& call) {
         if (reply.state != locks::State::Listed)
             return call.fail(lock_error(reply));
         const auto lacks_member = [](const locks::JobEntry& job) { return job.member.empty(); };
-        if (std::none_of(reply.jobs.begin(), reply.jobs.end(), lacks_member))
+        if (std::ranges::none_of(reply.jobs, lacks_member))
             return call.reply(JobsReply::of(reply.jobs));
         history::Query query;
         query.latest_job_events = true;

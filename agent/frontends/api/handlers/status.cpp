@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/status.h"
 
+#include <algorithm>
+
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/protocol/old_voters.h"
 #include "agent/platform/format/escape.h"
@@ -58,8 +60,8 @@ std::vector<Bytes> possible_old_voters(const Backend& backend,
     backend.members.list(members);
     std::vector<Bytes> names;
     for (const AbsentHost& host : absent) {
-        const auto member = std::find_if(members.begin(), members.end(),
-                                         [&](const auto& each) { return each.name == host.name; });
+        const auto member =
+            std::ranges::find_if(members, [&](const auto& each) { return each.name == host.name; });
         const bool is_known = member != members.end();
         const cluster::Tags tags = is_known ? cluster::decode_tags(member->tags) : cluster::Tags();
         if (may_be_old_voter(host.name, is_known ? &tags : nullptr, leadership.voters))
@@ -80,7 +82,7 @@ void report_findings(Backend& backend, NoBody, const Call<DoctorReply>& call) {
                                absent_hosts_note(reply.absent) +
                                    old_voter_warning(possible_old_voters(backend, reply.absent)));
         }
-        reply.notes.insert(reply.notes.end(), file_notes.begin(), file_notes.end());
+        reply.notes.append_range(file_notes);
         call.reply(reply);
     }));
 }

@@ -49,7 +49,7 @@ public:
         if (watches_.size() >= 8)
             return "this connection has 8 watches, which is the limit: end one with `stop`";
         const auto has_seq = [seq](const auto& watch) { return watch->seq == seq; };
-        if (std::any_of(watches_.begin(), watches_.end(), has_seq))
+        if (std::ranges::any_of(watches_, has_seq))
             return errors::duplicate_stream;
         return std::nullopt;
     }
@@ -67,8 +67,8 @@ public:
             read_page(watch);
     }
     bool awaits(const history::Change& change) const override {
-        return std::any_of(watches_.begin(), watches_.end(),
-                           [&](const auto& watch) { return watch->events.awaits(change); });
+        return std::ranges::any_of(watches_,
+                                   [&](const auto& watch) { return watch->events.awaits(change); });
     }
     void on_written(std::uint64_t newest) override {
         if (newest != 0)  // otherwise no write of this run has succeeded

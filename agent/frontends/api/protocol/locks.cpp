@@ -159,7 +159,7 @@ JobsReply JobsReply::of(const std::vector<locks::JobEntry>& entries) {
         reply.jobs.push_back({job_id(entry.hash), entry.name, entry.member, to_ns(entry.start),
                               to_ns(entry.end), entry.exit_code});
     }
-    std::stable_sort(reply.jobs.begin(), reply.jobs.end(), [](const JobInfo& a, const JobInfo& b) {
+    std::ranges::stable_sort(reply.jobs, [](const JobInfo& a, const JobInfo& b) {
         return !a.name.empty() && (b.name.empty() || a.name < b.name);
     });
     return reply;

@@ -92,8 +92,7 @@ std::vector<const MemberInfo*> by_name(const std::vector<MemberInfo>& members) {
     order.reserve(members.size());
     for (const MemberInfo& member : members)
         order.push_back(&member);
-    std::sort(order.begin(), order.end(),
-              [](const MemberInfo* a, const MemberInfo* b) { return a->name < b->name; });
+    std::ranges::sort(order, {}, &MemberInfo::name);
     return order;
 }
 
@@ -145,14 +144,14 @@ Fields fields_of(cluster::NamedCoordinate& record) {
 
 Result<void> CoordinatesReply::validate() const {
     const auto is_valid = [](const auto& member) { return member.coordinate.is_valid(); };
-    return std::all_of(all.begin(), all.end(), is_valid) ? Result<void>() : Error{not_finite};
+    return std::ranges::all_of(all, is_valid) ? Result<void>() : Error{not_finite};
 }
 
 std::string to_json(const CoordinatesReply& reply) {
     const std::vector<std::optional<cluster::PlanePoint>> places =
         cluster::project_to_plane(reply.all);
-    const auto self = std::find_if(reply.all.begin(), reply.all.end(),
-                                   [&](const auto& member) { return member.name == reply.self; });
+    const auto self = std::ranges::find_if(
+        reply.all, [&](const auto& member) { return member.name == reply.self; });
     return json_object([&](format::JsonEncoder& json) {
         json.text_field("node", reply.self);
         json.key("members");

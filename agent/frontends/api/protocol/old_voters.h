@@ -18,7 +18,7 @@ namespace muster::api {
 template <class Voter>
 bool may_be_old_voter(BytesView name, const cluster::Tags* tags, const std::vector<Voter>& voters) {
     const auto is_host = [name](const Voter& voter) { return voter.name == name; };
-    return !voters.empty() && std::none_of(voters.begin(), voters.end(), is_host) &&
+    return !voters.empty() && std::ranges::none_of(voters, is_host) &&
            (tags == nullptr || cluster::is_candidate(*tags));
 }
 

@@ -129,9 +129,8 @@ Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesR
     apply_tiers(reply.instances);
     if (request.healthy)
         std::erase_if(reply.instances, [](const InstanceInfo& each) { return !each.healthy; });
-    const bool has_healthy = std::any_of(reply.instances.begin(), reply.instances.end(),
-                                         [](const InstanceInfo& each) { return each.healthy; });
-    reply.incomplete.assign(incomplete.begin(), incomplete.end());
+    const bool has_healthy = std::ranges::any_of(reply.instances, &InstanceInfo::healthy);
+    reply.incomplete.assign_range(incomplete);
     if (auto ready = check_list_ready(request, reply, has_healthy); !ready)
         return ready.error();
     return reply;

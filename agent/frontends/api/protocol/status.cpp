@@ -103,8 +103,8 @@ std::string to_json(const StatsReply& reply) {
 
 std::string absent_hosts_text(std::vector<AbsentHost> hosts) {
     constexpr std::size_t max_named = 10;
-    std::stable_partition(hosts.begin(), hosts.end(),
-                          [](const AbsentHost& host) { return host.status == "failed"; });
+    std::ranges::stable_partition(hosts,
+                                  [](const AbsentHost& host) { return host.status == "failed"; });
     const auto describe = [](const AbsentHost& host) {
         return host.since_ns ? host.name + " (" + host.status + " at " +
                                    format::to_rfc3339(*host.since_ns) + ")"

@@ -6,8 +6,8 @@ namespace muster::api {
 
 std::uint64_t PendingQueries::add(cluster::QueryHandle handle) {
     if (handles_.size() >= max_kept) {
-        const auto answered = std::find_if(handles_.begin(), handles_.end(),
-                                           [](const auto& each) { return each.second.answered; });
+        const auto answered =
+            std::ranges::find_if(handles_, [](const auto& each) { return each.second.answered; });
         handles_.erase(answered != handles_.end() ? answered : handles_.begin());
     }
     handles_.emplace(++last_id_, Pending{handle});

@@ -6,7 +6,7 @@ namespace muster::api {
 
 const Route* Router::find(std::string_view name) const {
     const auto is_named = [name](const Route& route) { return route.command->name == name; };
-    const auto found = std::find_if(routes_.begin(), routes_.end(), is_named);
+    const auto found = std::ranges::find_if(routes_, is_named);
     return found != routes_.end() ? &*found : nullptr;
 }
 

@@ -167,11 +167,11 @@ bool RpcSession::owes_input() const {
 
 bool RpcSession::is_subscribed() const {
     return !subscriptions_.empty() ||
-           std::any_of(states_.begin(), states_.end(), std::mem_fn(&SessionState::is_active));
+           std::ranges::any_of(states_, std::mem_fn(&SessionState::is_active));
 }
 
 bool RpcSession::is_waiter() const {
-    return std::any_of(states_.begin(), states_.end(), std::mem_fn(&SessionState::is_waiter));
+    return std::ranges::any_of(states_, std::mem_fn(&SessionState::is_waiter));
 }
 
 void RpcSession::receive(BytesView bytes) {
@@ -211,8 +211,7 @@ bool RpcSession::awaits(const history::Change& change) const {
         return false;
     if (change.kind == history::Kind::UserEvent && subscriptions_.wants_user_event(change.subject))
         return true;
-    return std::any_of(states_.begin(), states_.end(),
-                       [&](const auto& state) { return state->awaits(change); });
+    return std::ranges::any_of(states_, [&](const auto& state) { return state->awaits(change); });
 }
 
 void RpcSession::continue_later(std::function<void()> step) {

@@ -39,7 +39,7 @@ constexpr Duration burst_time = std::chrono::seconds(1);
 
 bool is_among(const PeerCredentials& peer, const std::vector<uid_t>& users,
               const std::vector<gid_t>& groups) {
-    return std::count(users.begin(), users.end(), peer.uid) > 0 ||
+    return std::ranges::count(users, peer.uid) > 0 ||
            std::find_first_of(groups.begin(), groups.end(), peer.groups.begin(),
                               peer.groups.end()) != groups.end();
 }
@@ -250,7 +250,7 @@ bool Server::Impl::divert_http(int socket) {
     const auto matches = [&](std::string_view method) {
         return start.starts_with(method) || method.starts_with(start);
     };
-    if (std::none_of(std::begin(methods), std::end(methods), matches))
+    if (std::ranges::none_of(methods, matches))
         return false;
     if (os::Descriptor copy(::fcntl(socket, F_DUPFD_CLOEXEC, 0)); copy)
         serve_http(std::move(copy));
@@ -379,8 +379,7 @@ void Server::Impl::begin(SocketConnection::Socket socket, Access access,
 
 std::size_t Server::Impl::count_waiters() const {
     const auto is_waiter = [](const auto& connection) { return connection->session().is_waiter(); };
-    return static_cast<std::size_t>(
-        std::count_if(connections.begin(), connections.end(), is_waiter));
+    return static_cast<std::size_t>(std::ranges::count_if(connections, is_waiter));
 }
 
 // Returns how many connections count towards Limits::connections.
@@ -389,7 +388,7 @@ std::size_t Server::Impl::count_limited() const {
         return connection->client() != SocketConnection::Client::HttpCommand &&
                !connection->session().is_waiter();
     };
-    return static_cast<std::size_t>(std::count_if(connections.begin(), connections.end(), counts));
+    return static_cast<std::size_t>(std::ranges::count_if(connections, counts));
 }
 
 void Server::Impl::enforce_output_limit() {
@@ -449,21 +448,20 @@ void Server::Impl::on_written(std::uint64_t newest) {
 }
 
 bool Server::Impl::wants_ring_changes() const {
-    return std::any_of(connections.begin(), connections.end(), [](const auto& connection) {
+    return std::ranges::any_of(connections, [](const auto& connection) {
         return connection->session().wants_ring_changes();
     });
 }
 
 bool Server::Impl::may_answer(BytesView query) const {
-    return std::any_of(connections.begin(), connections.end(), [query](const auto& connection) {
+    return std::ranges::any_of(connections, [query](const auto& connection) {
         return connection->session().may_answer(query);
     });
 }
 
 bool Server::Impl::awaits(const history::Change& change) const {
-    return std::any_of(connections.begin(), connections.end(), [&](const auto& connection) {
-        return connection->session().awaits(change);
-    });
+    return std::ranges::any_of(
+        connections, [&](const auto& connection) { return connection->session().awaits(change); });
 }
 
 void Server::Impl::on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) {

@@ -99,19 +99,19 @@ std::uint64_t Subscriptions::deliver(MonitorRecord& record, format::Encoding enc
 }
 
 bool Subscriptions::wants_ring_changes() const {
-    return std::any_of(streams_.begin(), streams_.end(), [](const auto& stream) {
+    return std::ranges::any_of(streams_, [](const auto& stream) {
         return stream.second.filter.contains(history::Kind::Ring);
     });
 }
 
 bool Subscriptions::wants_query(BytesView query) const {
-    return std::any_of(streams_.begin(), streams_.end(), [query](const auto& stream) {
+    return std::ranges::any_of(streams_, [query](const auto& stream) {
         return stream.second.filter.contains_query(query);
     });
 }
 
 bool Subscriptions::wants_user_event(BytesView name) const {
-    return std::any_of(streams_.begin(), streams_.end(), [name](const auto& stream) {
+    return std::ranges::any_of(streams_, [name](const auto& stream) {
         return stream.second.filter.contains_user_event(name);
     });
 }

@@ -50,7 +50,7 @@ Result<Value> parse_json(std::string_view text, const ValueLimits& limits) {
     if (parsed)
         return sax.builder.take();
     const std::string_view before = text.substr(0, std::min(sax.error_position, text.size()) - 1);
-    const auto line = 1 + std::count(before.begin(), before.end(), '\n');
+    const auto line = 1 + std::ranges::count(before, '\n');
     return Error{"invalid JSON or UTF-8 at byte " + std::to_string(sax.error_position) +
                  (line > 1 ? ", in line " + std::to_string(line) : "")};
 }

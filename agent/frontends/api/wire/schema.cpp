@@ -42,10 +42,8 @@ std::vector<FieldType::Member> rpc_members(const Fields& fields) {
 
 void write_fields(const FieldWriter& writer, Fields fields, bool is_body) {
     std::erase_if(fields, [&](const Field& field) { return is_left_out(writer, field); });
-    if (!writer.json) {
-        std::sort(fields.begin(), fields.end(),
-                  [](const Field& a, const Field& b) { return a.rpc_key < b.rpc_key; });
-    }
+    if (!writer.json)
+        std::ranges::sort(fields, {}, &Field::rpc_key);
     format::Encoder& encoder = writer.encoder;
     const unsigned null_option = writer.json ? Field::JsonNullIfEmpty : Field::NullIfEmpty;
     is_body ? encoder.begin_body(fields.size()) : encoder.begin_map(fields.size());

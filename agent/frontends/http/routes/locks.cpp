@@ -1,4 +1,6 @@
 // The routes about locks and jobs.
+#include <algorithm>
+
 #include "agent/frontends/api/protocol/locks.h"
 #include "agent/frontends/http/routes.h"
 
@@ -44,8 +46,8 @@ void serve_locks(Routes& routes, const api::LocksRequest& request, const Done& d
             return done((*cached)->response(locks_response));
         const auto& all = (*cached)->as<api::LocksReply>();
         api::LocksReply selected;
-        std::copy_if(all.locks.begin(), all.locks.end(), std::back_inserter(selected.locks),
-                     [&name](const api::LockInfo& lock) { return lock.name == name; });
+        std::ranges::copy_if(all.locks, std::back_inserter(selected.locks),
+                             [&name](const api::LockInfo& lock) { return lock.name == name; });
         done(locks_response(std::move(selected)));
     };
     routes.get(respond, routes.connections().locks, commands::locks, {}, locks_ttl);
