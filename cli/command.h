@@ -70,7 +70,7 @@ struct CommandSpec {
 
     // Returns "ring" for "ring owners", and an empty string for a top-level command.
     std::string_view parent() const {
-        return name.find(' ') == std::string_view::npos ? "" : name.substr(0, name.find(' '));
+        return !name.contains(' ') ? "" : name.substr(0, name.find(' '));
     }
     std::string_view word() const { return name.substr(name.find(' ') + 1); }
     bool is_called(std::string_view text) const {

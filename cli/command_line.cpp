@@ -13,7 +13,6 @@
 #include "agent/platform/format/suggest.h"
 #include "agent/platform/format/typography.h"
 #include "cli/help.h"
-#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -249,7 +248,9 @@ public:
     std::variant<Invocation, Usage> parse();
 
 private:
-    bool is_mentioned(std::string_view word) const { return is_in(word, arguments_); }
+    bool is_mentioned(std::string_view word) const {
+        return std::ranges::contains(arguments_, word);
+    }
     bool is_help_command() const { return is_mentioned("help") && app_.got_subcommand("help"); }
     void declare(const CommandSpec& spec);
     // Returns the innermost level that the arguments have reached.

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "agent/features/history/change.h"
@@ -10,7 +11,6 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/service_paths.h"
 #include "swim/base/lists.h"
-#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -31,7 +31,8 @@ std::string one_line(std::string_view text) {
 
 // Without its configuration file, `systemctl start musterd` succeeds but starts nothing.
 bool is_unconfigured_service(const Target& target) {
-    return target.rpc_addr.empty() && is_in(std::string(api::system_socket), target.sockets) &&
+    return target.rpc_addr.empty() &&
+           std::ranges::contains(target.sockets, std::string(api::system_socket)) &&
            ::access(os::service_config_file, F_OK) != 0 && errno == ENOENT;
 }
 

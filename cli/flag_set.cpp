@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
@@ -9,7 +10,6 @@
 #include <utility>
 
 #include "agent/platform/format/duration.h"
-#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -142,7 +142,7 @@ Flag& Flag::one_of(std::vector<std::string> words) {
         return assign_word(format::keyword(text));
     };
     return check([words = std::move(words)](const std::string& text) -> std::string {
-        if (is_in(format::keyword(text), words))
+        if (std::ranges::contains(words, format::keyword(text)))
             return {};
         std::string error = "expected ";
         for (const std::string& word : words)

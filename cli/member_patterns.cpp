@@ -7,7 +7,6 @@
 #include "agent/platform/format/regex.h"
 #include "swim/base/ascii.h"
 #include "swim/base/lists.h"
-#include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
 
 namespace muster::cli {
@@ -31,9 +30,9 @@ std::string regex_hint(const std::string& regex) {
     const std::string prefix = "no member matches the regex '" + regex + "' (";
     if (regex.find_first_of(".[({\\") != std::string::npos)
         return {};
-    if (regex.find('*') != std::string::npos)
+    if (regex.contains('*'))
         return prefix + "write .* for any text)";
-    if (regex.find(',') != std::string::npos && regex.find('=') == std::string::npos)
+    if (regex.contains(',') && !regex.contains('='))
         return prefix + "separate alternatives with |)";
     if (format::trim(regex) != regex)
         return prefix + "it begins or ends with white space)";
@@ -43,7 +42,7 @@ std::string regex_hint(const std::string& regex) {
 }  // namespace
 
 bool is_member_status(std::string_view word) {
-    return word == "none" || is_in(word, listed_statuses);
+    return word == "none" || std::ranges::contains(listed_statuses, word);
 }
 
 std::string parse_status_filter(const std::string& text, std::string& regex) {
@@ -77,7 +76,7 @@ std::string repeated_key_warning(const std::string& text, const format::TextMap&
         return {};
     const std::string both = first->first + "=" + first->second + "|" + pair->second;
     // Single quotes keep a regex readable.
-    const bool is_simple = both.find('\'') == std::string::npos && format::printable(both) == both;
+    const bool is_simple = !both.contains('\'') && format::printable(both) == both;
     return "'" + text + "' is ignored, because its key is repeated (to select both, write --tag " +
            (is_simple ? "'" + both + "'" : shell_word(both)) + ")";
 }

@@ -33,7 +33,7 @@ std::string name_list(std::span<const Bytes> names) {
 }
 
 std::string tag_value_text(BytesView value) {
-    if (value.find(',') == BytesView::npos && !value.starts_with('"'))
+    if (!value.contains(',') && !value.starts_with('"'))
         return format::printable(value);
     std::string text = "\"";
     for (const char c : value) {

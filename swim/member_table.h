@@ -15,7 +15,6 @@
 
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
-#include "swim/base/lookup.h"
 #include "swim/base/random.h"
 #include "swim/base/time.h"
 #include "swim/direct_path.h"
@@ -150,7 +149,7 @@ void MemberTable::choose(std::size_t k, Random& random, Predicate accept,
     // In a large table, a few random draws almost always succeed. If they do not, fall back to a
     // partial shuffle of all positions, so that a small cluster still finds every possible relay.
     const std::size_t n = order_.size();
-    const auto taken = [&](const Member* member) { return is_in(member, out); };
+    const auto taken = [&](const Member* member) { return std::ranges::contains(out, member); };
     for (std::size_t tries = 0; tries < 3 * k && n >= 3 * k && out.size() < k; ++tries) {
         Member* member = order_[static_cast<std::size_t>(random.below(n))].get();
         if (accept(*member) && !taken(member))

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/lookup.h"
-
 namespace muster::swim {
 
 namespace {
@@ -46,8 +44,9 @@ void MissedMoves::start_checks(TimePoint now, Output& out) {
 }
 
 void MissedMoves::ack(std::uint32_t sequence, Output& out) {
-    const auto answered = std::ranges::find_if(
-        checks_, [sequence](const auto& each) { return is_in(sequence, each.second.pings); });
+    const auto answered = std::ranges::find_if(checks_, [sequence](const auto& each) {
+        return std::ranges::contains(each.second.pings, sequence);
+    });
     if (answered == checks_.end())
         return;
     if (const Member* member = table_.find(answered->first))

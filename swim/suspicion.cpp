@@ -1,6 +1,7 @@
 #include "swim/suspicion.h"
 
-#include "swim/base/lookup.h"
+#include <algorithm>
+
 #include "swim/formulas.h"
 
 namespace muster::swim {
@@ -9,7 +10,7 @@ Suspicion::Suspicion(TimePoint start, Limits limits, BytesView reporter)
     : start_(start), limits_(limits), reporters_{Bytes(reporter)}, expires_(expiry()) {}
 
 bool Suspicion::would_confirm(BytesView from) const {
-    return reporters_.size() <= limits_.confirmations && !is_in(from, reporters_);
+    return reporters_.size() <= limits_.confirmations && !std::ranges::contains(reporters_, from);
 }
 
 bool Suspicion::confirm(BytesView from) {

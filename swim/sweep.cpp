@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/lookup.h"
 #include "swim/formulas.h"
 
 namespace muster::swim {
@@ -111,7 +110,7 @@ bool Sweep::ack(TimePoint now, std::uint32_t sequence, Output& out) {
 
 // A member that answers only over TCP shows that UDP is blocked or very lossy here.
 bool Sweep::stream_ack(TimePoint now, StreamId id, Output& out) {
-    if (!is_in(id, streams_))
+    if (!std::ranges::contains(streams_, id))
         return false;
     if (phase_ == Phase::Polling)
         abandon(now, out);

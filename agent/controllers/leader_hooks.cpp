@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/lookup.h"
-
 namespace muster {
 
 void LeaderHooks::tick(TimePoint now) {
@@ -32,7 +30,7 @@ void LeaderHooks::log_new_notes() {
     diagnostics::Report report;
     diagnose_configuration(hooks_.facts(), report);  // the scheduler logs failed runs
     for (const std::string& note : report.notes)
-        if (!is_in(note, logged_))
+        if (!std::ranges::contains(logged_, note))
             log_.warn(note);
     logged_ = std::move(report.notes);
 }

@@ -6,7 +6,6 @@
 
 #include "agent/controllers/completions.h"
 #include "agent/controllers/pending_join.h"
-#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -39,7 +38,7 @@ NodeDriver::Done MemberController::after_snapshot(NodeDriver::Done done) {
 // member to try.
 std::string MemberController::former_address_warning(const std::vector<Endpoint>& peers) const {
     for (const NameConflict& claim : health_.name_conflicts()) {
-        if (claim.name != self() && is_in(claim.other.plain(), peers)) {
+        if (claim.name != self() && std::ranges::contains(peers, claim.other.plain())) {
             return "the join has not taken effect yet: this agent still has the name " +
                    claim.name + " at " + claim.ours.plain().to_string() +
                    ", and the peer may have this agent's name at a former address too. If the "
@@ -53,7 +52,8 @@ std::string MemberController::former_address_warning(const std::vector<Endpoint>
     // A peer that is still moving does not claim its new address yet, so it causes no conflict.
     const std::vector<MemberView> members = driver_.members();
     const auto is_joined = [&](const MemberView& member) {
-        return member.status == cluster::Status::Alive && is_in(member.endpoint.plain(), peers);
+        return member.status == cluster::Status::Alive &&
+               std::ranges::contains(peers, member.endpoint.plain());
     };
     if (discovery_.has_just_moved() && std::ranges::none_of(members, is_joined)) {
         return "this host's address has just changed, and the peer may still have this agent's "

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "swim/base/lookup.h"
-
 namespace muster {
 
 namespace {
@@ -41,7 +39,7 @@ PendingJoin::PendingJoin(std::vector<net::Resolved> seeds,
         std::erase_if(seed.endpoints, is_self);
         seed_is_self_.push_back(found && seed.endpoints.empty());
         for (const Endpoint& endpoint : seed.endpoints)
-            if (!is_in(endpoint, peers_))
+            if (!std::ranges::contains(peers_, endpoint))
                 peers_.push_back(endpoint);
     }
 }

@@ -109,7 +109,7 @@ Section event_handlers(std::span<const hooks::Spec> specs) {
         if (!spec.serf)
             continue;
         for (std::string filter : hooks::EventSet::split(spec.on_text)) {
-            if (filter.find(':') == std::string::npos)
+            if (!filter.contains(':'))
                 filter += ':';
             section[filter] = spec.arguments.back();
         }

@@ -1,8 +1,9 @@
 #include "agent/runtime/command_calls.h"
 
+#include <algorithm>
+
 #include "agent/features/history/member_snapshot.h"
 #include "agent/features/remote/driver/remote_driver.h"
-#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -64,7 +65,7 @@ std::vector<election::StrandedStandby> CommandCalls::stranded(
         return commands_.stranded(loop_.now());
     std::vector<election::StrandedStandby> own;
     for (const Bytes& name : commands_.claimed(loop_.now()))
-        if (status.leader == answered_by_ && is_in(name, answer_))
+        if (status.leader == answered_by_ && std::ranges::contains(answer_, name))
             own.push_back({name, driver_.node().name()});
     return own;
 }

@@ -134,7 +134,7 @@ struct DataList final : MusterdCommand {
 
 std::string data_preview(BytesView value) {
     constexpr std::size_t max_bytes = 60;
-    if (!format::is_utf8(value) || value.find('\0') != BytesView::npos)
+    if (!format::is_utf8(value) || value.contains('\0'))
         return "(binary)";
     if (value.ends_with('\n'))
         value.remove_suffix(1);

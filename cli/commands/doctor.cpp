@@ -19,7 +19,6 @@
 #include "cli/member_versions.h"
 #include "cli/table.h"
 #include "swim/base/lists.h"
-#include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
 
 namespace muster::cli {
@@ -138,7 +137,8 @@ std::string to_json(const ClusterFindings& all) {
 }
 
 std::string old_voter_warning(std::vector<Bytes> names, const ClusterFindings& all) {
-    std::erase_if(names, [&](const Bytes& name) { return !is_in(name, all.old_voters); });
+    std::erase_if(names,
+                  [&](const Bytes& name) { return !std::ranges::contains(all.old_voters, name); });
     return api::old_voter_warning(names);
 }
 
@@ -332,7 +332,7 @@ void add_identity_finding(const Context& context, std::vector<api::Finding>& fin
     const auto is_reported = [&](const api::Finding& each) {
         return each.finding == unused.finding;
     };
-    if (!is_in(std::string(api::system_socket), context.target().sockets) ||
+    if (!std::ranges::contains(context.target().sockets, std::string(api::system_socket)) ||
         ::access(os::service_identity_file, F_OK) != 0 ||
         std::ranges::any_of(findings, is_reported)) {
         return;

@@ -305,7 +305,7 @@ struct ChangeTags final : ClientCommand {
     static std::string key_hint(const Bytes& key) {
         if (const auto pair = format::split_pair(key))
             return " (give only the key: muster tags remove " + shell_argument(pair->first) + ")";
-        return key.find(',') != Bytes::npos ? " (separate keys with spaces)" : "";
+        return key.contains(',') ? " (separate keys with spaces)" : "";
     }
 };
 

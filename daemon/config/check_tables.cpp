@@ -6,7 +6,6 @@
 #include "agent/platform/net/host_port.h"
 #include "daemon/config/table_reader.h"
 #include "swim/base/ascii.h"
-#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -33,8 +32,9 @@ public:
         if (has_errors() || spec_.kind == CheckKind::None)
             return;
         read_target();
-        spec_.is_half_open = find("check") == nullptr &&
-                             is_in(spec_.port != 0 ? spec_.port : instance_port, untested_ports);
+        spec_.is_half_open =
+            find("check") == nullptr &&
+            std::ranges::contains(untested_ports, spec_.port != 0 ? spec_.port : instance_port);
         read_request();
         read_tls();
         read_command();

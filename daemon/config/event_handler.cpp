@@ -43,7 +43,7 @@ Result<hooks::Spec> parse_event_handler(const std::string& text) {
     const std::string prefix = handler_error_prefix(text);
     if (command.find_first_not_of(" \t\n") == std::string::npos)
         return Error{prefix + "the command is empty (use EVENTS=COMMAND or COMMAND)"};
-    if (command.find('\0') != std::string::npos)
+    if (command.contains('\0'))
         return Error{prefix + "the command contains a NUL byte"};
     // `USER=deploy script` sets a variable, although USER would also be a valid filter.
     if (spec.on_text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ") == std::string::npos) {

@@ -37,7 +37,7 @@ bool is_backup_name(std::string_view name) {
         if (name.ends_with(suffix))
             return true;
     for (const char* const infix : {".toml.", ".toml-", ".toml_"})
-        if (name.find(infix) != std::string_view::npos)
+        if (name.contains(infix))
             return !name.ends_with(".toml.txt");
     return false;
 }

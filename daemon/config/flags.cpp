@@ -53,7 +53,7 @@ std::vector<std::string> unknown_argument_errors(const std::vector<std::string>&
     for (std::string argument : unknown) {
         if (const std::string advice = format::dash_advice(argument); !advice.empty()) {
             errors.push_back(advice);
-            may_be_value = argument.find('=') == std::string::npos;
+            may_be_value = !argument.contains('=');
             continue;
         }
         // CLI11 reads -http-port as -h followed by -ttp-port.

@@ -7,7 +7,6 @@
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/lists.h"
-#include "swim/base/lookup.h"
 #include "swim/wire/digest.h"
 
 namespace muster {
@@ -25,10 +24,8 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
                " exists (fix or remove the credential)";
     }
     const auto keys = credential->keys();
-    const auto missing = std::ranges::count_if(keys, [&](const swim::Key& key) {
-        const auto used_keys = used.keys();
-        return !is_in(key, used_keys);
-    });
+    const auto missing = std::ranges::count_if(
+        keys, [&](const swim::Key& key) { return !std::ranges::contains(used.keys(), key); });
     if (missing == 0)
         return "";
     return "the systemd credential has " + pluralize(missing, "key", "keys") + " missing from " +

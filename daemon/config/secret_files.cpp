@@ -3,12 +3,12 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/links.h"
-#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -60,7 +60,7 @@ std::vector<std::string> exposed_file_warnings(const std::vector<std::string>& s
         if (!is_exposed(path))
             continue;
         const char* const advice =
-            is_in(path, root_files)
+            std::ranges::contains(root_files, path)
                 ? "it has a hook with `user`, so it must stay root's: move the secret to another "
                   "file, which the hook's command reads itself"
                 : "make the agent's user its owner, and give it the mode 0400";

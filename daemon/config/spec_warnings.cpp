@@ -18,7 +18,7 @@ std::string program_of(const hooks::Spec& spec) {
         return std::string(word.starts_with('/') && is_literal ? word : "");
     }
     const std::string& name = spec.arguments.front();
-    const bool is_relative = !name.starts_with('/') && name.find('/') != std::string::npos;
+    const bool is_relative = !name.starts_with('/') && name.contains('/');
     return is_relative && !spec.directory.empty() ? spec.directory + "/" + name : name;
 }
 
@@ -37,9 +37,9 @@ std::string program_problem(const std::string& program, const std::string& searc
         return "";
     if (error == ENOEXEC)
         return "the script '" + program + "' has CRLF line ends (convert it with dos2unix)";
-    const char* const problem = error != ENOENT                          ? "is not executable"
-                                : program.find('/') == std::string::npos ? "is not in PATH"
-                                                                         : "does not exist";
+    const char* const problem = error != ENOENT          ? "is not executable"
+                                : !program.contains('/') ? "is not in PATH"
+                                                         : "does not exist";
     return "the program '" + program + "' " + problem;
 }
 

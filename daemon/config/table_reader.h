@@ -34,7 +34,7 @@ public:
     void append_errors(std::vector<std::string>& out);
 
 protected:
-    static bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
+    static bool has_nul(std::string_view text) { return text.contains('\0'); }
 
     bool has_errors() const { return !errors_.empty(); }
     // Returns the values of `key`, or null if it is not set. A scalar has exactly one value.

@@ -79,7 +79,7 @@ bool may_be_tag(const std::string& key) {
         " advertise bind data_dir encrypt_key ephemeral event_burst"
         " event_handler event_handlers event_rate expect http_addr http_files http_names join"
         " keyring keyring_file log_format log_level rpc_addr rpc_auth tag tags voter ";
-    return refused.find(" " + key + " ") == std::string_view::npos;
+    return !refused.contains(" " + key + " ");
 }
 
 const char* expected_type(ValueKind kind) {
@@ -106,11 +106,11 @@ const char* expected_type(ValueKind kind) {
 // Returns false for a number or a boolean, even if it is malformed or other text follows, and for
 // the next key after a list without an end. toml++ describes those errors well.
 bool lacks_quotes(const BareValue& value) {
-    if (value.key.empty() || value.key.find(' ') != std::string_view::npos)
+    if (value.key.empty() || value.key.contains(' '))
         return false;  // the error is in the key
     const std::string word(value.text.substr(0, value.text.find_first_of(" \t,;")));
     return word.find_first_not_of("+-_0123456789") != std::string::npos &&
-           value.text.find(" = ") == std::string_view::npos && !toml::parse("value = " + word);
+           !value.text.contains(" = ") && !toml::parse("value = " + word);
 }
 
 // A command may have a secret among its arguments, and a secret may be written in place of the path
@@ -316,7 +316,7 @@ private:
                 return;
             }
             for (const auto& [key, value] : *node.as_table()) {
-                if (key.str().find('=') == std::string_view::npos)
+                if (!key.str().contains('='))
                     continue;
                 // Such a name probably includes its value.
                 const std::string name =

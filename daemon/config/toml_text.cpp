@@ -61,7 +61,7 @@ unsigned leading_code_point(std::string_view text) {
 bool is_unicode_space(unsigned code_point) {
     constexpr std::u32string_view others = U"\u00a0\u1680\u180e\u202f\u205f\u2060\u3000\ufeff";
     return (code_point >= 0x2000 && code_point <= 0x200b) ||
-           others.find(static_cast<char32_t>(code_point)) != std::u32string_view::npos;
+           others.contains(static_cast<char32_t>(code_point));
 }
 
 // Where no escape is possible, a non-ASCII character becomes '?', which TOML allows in the same
@@ -163,7 +163,7 @@ std::vector<BareValue> TomlText::bare_values(std::size_t line, std::size_t colum
                 rest.substr(0, rest.find_first_of(brackets.empty() ? "#\n" : "#\n,]}"));
             if (at >= start_of(line)) {
                 values.push_back({table, key, format::trim(text), brackets.ends_with('['),
-                                  brackets.find('{') != std::string::npos});
+                                  brackets.contains('{')});
             }
             size = text.size();
             expects_value = false;

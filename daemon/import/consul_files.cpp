@@ -14,7 +14,7 @@ namespace {
 using registry::excerpt;
 
 Result<api::Value> parse_consul_file(std::string_view text) {
-    if (text.substr(0, 4).find('\0') != std::string_view::npos)
+    if (text.substr(0, 4).contains('\0'))
         return Error{"the file is in UTF-16 or is not text (save it as UTF-8)"};
     if (text.starts_with("\xef\xbb\xbf"))
         text.remove_prefix(3);

@@ -19,7 +19,7 @@ using SerfJson = nlohmann::json;
 
 // Returns the likely cause of a syntax error. `read` is the text up to and including the error.
 const char* json_error_cause(std::string_view text, std::string_view read) {
-    if (text.find('\0') != std::string_view::npos)
+    if (text.contains('\0'))
         return "the file is in UTF-16 or is not text: save it as UTF-8";
     if (text.find_first_not_of(" \t\r\n\xef\xbb\xbf") == std::string_view::npos)
         return "the file is empty: remove it, or write {} into it";

@@ -82,7 +82,7 @@ private:
                           port + "'");
             port = std::to_string(usual_port);
         }
-        const bool needs_brackets = host.find(':') != std::string::npos;
+        const bool needs_brackets = host.contains(':');
         Result<net::HostPort> address = net::parse_host_port(
             (needs_brackets ? "[" + host + "]" : host) + ":" + port, usual_port);
         if (!address)
@@ -187,7 +187,7 @@ private:
             tags["role"] = *role;
         std::erase_if(tags, [&](const auto& tag) {
             const bool is_reserved = tag.first == cluster::muster_tag_name;
-            if (!is_reserved && !tag.first.empty() && tag.first.find('=') == std::string::npos)
+            if (!is_reserved && !tag.first.empty() && !tag.first.contains('='))
                 return false;
             note("tags", "'" + tag.first + "' was not imported: " +
                              (is_reserved ? "the name is reserved for musterd itself"

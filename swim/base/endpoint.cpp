@@ -67,7 +67,7 @@ Result<Endpoint> Endpoint::parse(std::string_view text, std::uint16_t default_po
 
     // Reject an embedded NUL, because inet_pton would ignore everything after it.
     std::array<char, INET6_ADDRSTRLEN> terminated{};
-    if (host.size() >= terminated.size() || host.find('\0') != std::string_view::npos)
+    if (host.size() >= terminated.size() || host.contains('\0'))
         return bad_address(text);
     std::ranges::copy(host, terminated.begin());
 

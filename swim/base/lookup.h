@@ -1,15 +1,10 @@
-// Lookups in small collections.
+// Looks up the name of an enumerator.
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <initializer_list>
 
 namespace muster {
-
-template <class Value, class Range>
-bool is_in(const Value& value, const Range& range) {
-    return std::ranges::find(range, value) != range.end();
-}
 
 // Returns the name of an enumerator. `names` has their order, and they must count from 0.
 template <class Enum>

@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "swim/base/base64.h"
-#include "swim/base/lookup.h"
 
 namespace muster::swim {
 
@@ -131,7 +130,7 @@ std::vector<std::string> Keyring::base64() const {
 }
 
 Result<void> Keyring::install(const Key& key) {
-    if (is_in(key, keys_))
+    if (std::ranges::contains(keys_, key))
         return {};
     if (keys_.size() == max_keys) {
         return Error{"the keyring is full: it holds " + std::to_string(max_keys) +

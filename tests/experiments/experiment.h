@@ -49,7 +49,7 @@ struct Extent {
     std::vector<std::string> rows;       // empty: all
 
     bool wants(std::string_view row) const {
-        return rows.empty() || std::ranges::find(rows, row) != rows.end();
+        return rows.empty() || std::ranges::contains(rows, row);
     }
 };
 

@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
             continue;
         MUSTER_ASSERT(*backup::decode_archive(backup::encode(*archive)) == *archive);
         for (const auto& [name, content] : archive->files)
-            MUSTER_ASSERT(name.find('/') == std::string::npos && !name.starts_with('.'));
+            MUSTER_ASSERT(!name.contains('/') && !name.starts_with('.'));
     }
     return 0;
 }

@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     const std::vector<std::string> arguments{"--config", "musterd.toml", "--validate"};
     const LoadedConfig loaded = load(arguments, around);
     for (const std::string& error : loaded.errors)
-        MUSTER_ASSERT(!error.empty() && error.find('\n') == std::string::npos);
+        MUSTER_ASSERT(!error.empty() && !error.contains('\n'));
     MUSTER_ASSERT(!loaded.errors.empty() || loaded.action == LoadedConfig::Action::Validate);
     MUSTER_ASSERT(load(arguments, around).errors == loaded.errors);
     return 0;

@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
         response.feed(input.substr(at, piece));
     response.feed({});
     MUSTER_ASSERT(response.is_complete() && response.result().has_value());
-    MUSTER_ASSERT(!response.result()->passed || input.find(" 2") != BytesView::npos);
+    MUSTER_ASSERT(!response.result()->passed || input.contains(" 2"));
     if (const auto next = services::follow_redirect(spec, *Endpoint::parse("127.0.0.1", 80),
                                                     *response.result())) {
         MUSTER_ASSERT(services::is_http_path(services::request_target(next->path)));

@@ -151,7 +151,7 @@ TEST_CASE("Direct copies: an idle cluster sends none, not even of its beacons") 
     std::size_t most = 0;
     sim.tap([&](const SentDatagram& sent) {
         beacons += one_if(carries<swim::User>(sent.packet, [](const swim::User& user) {
-            return user.payload.find(cluster::beacon_query) != BytesView::npos;
+            return user.payload.contains(cluster::beacon_query);
         }));
         most = std::max(most, ++sent_together[{sent.from, sent.at}]);
     });

@@ -32,8 +32,8 @@ void check_told_once(const Sim& sim, BytesView name) {
 }
 
 bool carries_event(BytesView packet, BytesView name) {
-    return carries<swim::User>(
-        packet, [&](const swim::User& user) { return user.payload.find(name) != BytesView::npos; });
+    return carries<swim::User>(packet,
+                               [&](const swim::User& user) { return user.payload.contains(name); });
 }
 
 // A copy that a member requested through repair is not gossip, and has a rate limit of its own.

@@ -12,7 +12,7 @@ namespace {
 using Sentences = std::vector<std::string>;
 
 bool mentions(const Sentences& sentences, const std::string& words) {
-    return !sentences.empty() && sentences.front().find(words) != std::string::npos;
+    return !sentences.empty() && sentences.front().contains(words);
 }
 
 TEST_CASE("Guarantees: a normal cluster meets them through a crash and a partition") {

@@ -57,7 +57,7 @@ TEST_CASE("Host list: only listed hosts open it, and a name invited again has an
     const List evicted = changed({first_list()}, "n3", 'b');
     CHECK(open_list(evicted.sealed, key_of_host("n2")));
     CHECK_FALSE(open_list(evicted.sealed, key_of_host("n3")));
-    CHECK(evicted.sealed.find("n2") == Bytes::npos);
+    CHECK(!evicted.sealed.contains("n2"));
     const List again = list_of(with_host(evicted.contents, "n3", long_key('C')));
     CHECK_FALSE(open_list(again.sealed, key_of_host("n3")));
     CHECK(open_list(again.sealed, derive_host_key(long_key('!'), "n3", 3)));

@@ -3,7 +3,6 @@
 
 #include "agent/core/cluster/wire/query_messages.h"
 #include "agent/features/hosts/driver/host_driver.h"
-#include "swim/base/lookup.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/voters.h"
 #include "tests/support/keys.h"
@@ -143,7 +142,7 @@ TEST_CASE("Hosts: a sole survivor that has pruned the first host bootstraps once
     sim.restart(1);
     const auto leader = [&] { return sim.node(1).leader(sim.now()); };
     CHECK_FALSE(sim.run_until([&] { return leader().self; }, 1min));
-    CHECK(leader().reason.find("evict the hosts that are gone") != std::string::npos);
+    CHECK(leader().reason.contains("evict the hosts that are gone"));
     admin.change_key(1, 0);
     CHECK(sim.run_until([&] { return leader().self; }, 1min));
 }
@@ -151,8 +150,8 @@ TEST_CASE("Hosts: a sole survivor that has pruned the first host bootstraps once
 // Counts the datagrams between `hosts` that their receiver has no key for.
 void count_unreadable(Sim& sim, const Hosts& hosts, std::size_t& count) {
     sim.tap([&sim, hosts, &count](const SentDatagram& sent) {
-        if (!sent.to || !is_in(sent.from, hosts) || !is_in(*sent.to, hosts) ||
-            !sim.running(*sent.to)) {
+        if (!sent.to || !std::ranges::contains(hosts, sent.from) ||
+            !std::ranges::contains(hosts, *sent.to) || !sim.running(*sent.to)) {
             return;
         }
         const auto ciphers = sim.host(*sent.to).seal.ciphers();
@@ -224,7 +223,7 @@ TEST_CASE("Hosts: an evicted member learns no key and has no effect afterwards (
     std::size_t relayed_under_new_key = 0;
     std::size_t relayed = 0;
     sim.tap([&](const SentDatagram& sent) {
-        const bool is_relayed = sent.packet.find("chosen text") != BytesView::npos;
+        const bool is_relayed = sent.packet.contains("chosen text");
         relayed += one_if(is_relayed);
         relayed_under_new_key += one_if(is_relayed && admin.keys(sent.from).front() != 'a');
     });
@@ -271,7 +270,7 @@ TEST_CASE("Hosts: a member that missed an eviction never holds that key beside a
     sim.run_for(1s);
     restarts ? sim.boot(absent) : sim.resume(absent);
     const auto mixes_keys = [&] {
-        return admin.keys(absent).size() > 1 && admin.keys(absent).find('a') != Bytes::npos;
+        return admin.keys(absent).size() > 1 && admin.keys(absent).contains('a');
     };
     CHECK_FALSE(sim.run_until(mixes_keys, 1min));
     CHECK(admin.all_have({0, 1, 2, absent}, "c"));
@@ -309,7 +308,7 @@ TEST_CASE("Hosts: a key change ends or spreads later if the command's host crash
     const Hosts reached = GENERATE(Hosts{}, Hosts{1}, Hosts{1, 2, 3, 4});
     const Hosts rest{1, 2, 3, 4};
     for (const HostId host : rest)
-        if (!is_in(host, reached))
+        if (!std::ranges::contains(reached, host))
             sim.block(0, host);
     std::size_t unreadable = 0;
     count_unreadable(sim, rest, unreadable);

@@ -289,7 +289,7 @@ TEST_CASE("Leader: voters are added, and a spare replaces one that is permanentl
     for (const auto& voter : election.view(leader).voters)
         names.insert(voter.name);
     CHECK(names.count(sim.name(spare)) == 1);
-    CHECK(names.count(sim.name(other)) == 0);
+    CHECK(!names.contains(sim.name(other)));
     CHECK(names.size() == 3);
     CHECK_FALSE(sim.node(other).election()->is_voter());
 }
@@ -567,7 +567,7 @@ TEST_CASE("Leader: an unconfigured member that ever saw a voter picks no leader 
     const LeaderStatus view = election.view(3);
     CHECK(view.mode == Mode::Quorum);
     CHECK_FALSE(view.leader);
-    CHECK(view.reason.find("last known leader " + sim.name(leader)) != std::string::npos);
+    CHECK(view.reason.contains("last known leader " + sim.name(leader)));
 }
 
 TEST_CASE("Leader: the node owns the reserved tag, and users get the remaining space") {

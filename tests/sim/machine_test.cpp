@@ -188,7 +188,7 @@ TEST_CASE("Host faults: a node is notified of completed writes, but not while it
     sim.start(2);
     sim.set_disk(1, {.delay_min = 1s, .delay_mean = 1s});
     const auto said = [&](const std::string& words) {
-        return sim.transcript().text().find("#1 " + words) != std::string::npos;
+        return sim.transcript().text().contains("#1 " + words);
     };
     sim.store(1, {7, "vote", "n0"});
     sim.run_for(999ms);
@@ -222,8 +222,8 @@ TEST_CASE("Host faults: a crash drops pending writes, and the next run is not no
     sim.set_disk(1, {});
     sim.restart(1);
     sim.run_for(10s);
-    CHECK(sim.transcript().text().find("has stored 1") != std::string::npos);
-    CHECK(sim.transcript().text().find("stored 2") == std::string::npos);
+    CHECK(sim.transcript().text().contains("has stored 1"));
+    CHECK(!sim.transcript().text().contains("stored 2"));
     sim.store(1, {3, "c", "3"});
     sim.run_for(1s);
     CHECK(sim.disk(1).records().at("c") == "3");

@@ -225,7 +225,7 @@ TEST_CASE("Member data: an instance is never announced before its description") 
     const auto looks_undescribed = [&] {
         const data::Section section = copy_at(sim, 0, 1).services;
         return tags_at(sim, 0, 1).contains("svc.db") && !section.is_awaited() &&
-               section.bytes().find("about-db") == BytesView::npos;
+               !section.bytes().contains("about-db");
     };
     REQUIRE(sim.set_data(1, {{"k", "a"}}));
     sim.set_services(1, {described("web", true)});

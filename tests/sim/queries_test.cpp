@@ -195,8 +195,7 @@ TEST_CASE("Keys: an install reaches all members, or the report names those witho
         CHECK(report.request == *request);
         CHECK(report.members == 6);
         for (HostId host = 0; host < 6; ++host) {
-            const bool silent =
-                std::ranges::find(report.silent, sim.name(host)) != report.silent.end();
+            const bool silent = std::ranges::contains(report.silent, sim.name(host));
             CHECK(muster::test::order(sim.host(host).keys) == (silent ? "a" : "ak"));
         }
         CHECK(report.error.empty() == report.silent.empty());
@@ -272,7 +271,7 @@ TEST_CASE("Name conflict: the host that the cluster already knows stays") {
     bool said = false;
     for (const Notice& notice : sim.host(twin).notices) {
         said = said || (notice.level == Notice::Level::Error &&
-                        notice.text.find("exits without leaving") != std::string::npos);
+                        notice.text.contains("exits without leaving"));
     }
     CHECK(said);
     sim.run_for(2min);

@@ -115,8 +115,8 @@ TEST_CASE("Rehearsal: it distinguishes a broken configuration from a working one
     CHECK_FALSE(report.converged);
     CHECK(report.unreported == 5);
     CHECK(report.detection.count == 0);
-    CHECK(report.divergence.find("which does not run") != std::string::npos);
-    CHECK(to_text(report).find("NOT within") != std::string::npos);
+    CHECK(report.divergence.contains("which does not run"));
+    CHECK(to_text(report).contains("NOT within"));
 }
 
 TEST_CASE("Rehearsal: an unknown scenario is rejected") {

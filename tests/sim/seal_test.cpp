@@ -53,9 +53,9 @@ TEST_CASE("Encryption: a cluster with a key converges and sends no plaintext") {
     std::size_t datagrams = 0;
     sim.tap([&](const SentDatagram& passage) {
         ++datagrams;
-        in_clear += one_if(passage.datagram.find(passage.packet) != BytesView::npos ||
-                           passage.datagram.find("n0") != BytesView::npos ||
-                           passage.datagram.find("secret-tag") != BytesView::npos);
+        in_clear +=
+            one_if(passage.datagram.contains(passage.packet) || passage.datagram.contains("n0") ||
+                   passage.datagram.contains("secret-tag"));
     });
     sim.start(5);
     REQUIRE(sim.set_tags(1, {{"secret-tag", "secret-tag"}}));

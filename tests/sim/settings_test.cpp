@@ -65,8 +65,7 @@ TEST_CASE("Settings: a cluster that never writes has no tag and no push/pull key
     shared.sim.run_for(startup_period);
     CHECK(shared.settings.get(1, "release") == "-");
     CHECK(shared.settings.driver(1).sync_state().empty());
-    CHECK(shared.sim.node(0).member(shared.sim.name(1))->tags.find(data::settings_tag_name) ==
-          BytesView::npos);
+    CHECK(!shared.sim.node(0).member(shared.sim.name(1))->tags.contains(data::settings_tag_name));
 }
 
 TEST_CASE("Settings: both sides of a partition write or delete one key, and the later one wins") {

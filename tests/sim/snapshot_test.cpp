@@ -243,7 +243,7 @@ TEST_CASE("Snapshot: a disk cloned under a new name announces nothing for the or
 bool knows_it_is_a_copy(const Sim& sim, HostId host) {
     const std::vector<Notice>& notices = sim.host(host).notices;
     return std::ranges::any_of(notices, [](const Notice& notice) {
-        return notice.text.find("this data directory is a copy") != std::string::npos;
+        return notice.text.contains("this data directory is a copy");
     });
 }
 
@@ -342,7 +342,7 @@ TEST_CASE("Snapshot: a clone of a live member's disk announces nothing in its na
     bool said = false;
     for (const Notice& notice : sim.host(copy).notices) {
         said = said || (notice.level == Notice::Level::Error &&
-                        notice.text.find("the data directory is a copy") != std::string::npos);
+                        notice.text.contains("the data directory is a copy"));
     }
     CHECK(said);
     for (HostId host = 0; host < 4; ++host) {

@@ -119,14 +119,14 @@ std::size_t Storm::reunite() {
     std::vector<HostId> known{running.front()};
     for (std::size_t i = 0; i < known.size(); ++i) {
         for (const HostId host : running) {
-            const bool new_here = std::ranges::find(known, host) == known.end();
+            const bool new_here = !std::ranges::contains(known, host);
             if (new_here && (knows(known[i], host) || knows(host, known[i])))
                 known.push_back(host);
         }
     }
     std::size_t strangers = 0;
     for (const HostId host : running) {
-        if (options_.leaves || std::ranges::find(known, host) == known.end()) {
+        if (options_.leaves || !std::ranges::contains(known, host)) {
             ++strangers;
             world_.join(host, {running.front()});
         }

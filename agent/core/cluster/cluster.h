@@ -128,7 +128,7 @@ public:
 
     // Returns true if the member was pruned while SWIM still had it alive, and so may be reported
     // again.
-    bool is_pruned(BytesView pruned) const { return pruned_.find(pruned) != pruned_.end(); }
+    bool is_pruned(BytesView pruned) const { return pruned_.contains(pruned); }
 
     // Returns true if the member was pruned and has not joined since.
     bool has_prune(BytesView name) const { return prunes_.find(name) != nullptr; }

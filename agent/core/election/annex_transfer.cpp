@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "agent/core/election/field_codec.h"
-#include "swim/base/lookup.h"
 
 namespace muster::election {
 
@@ -147,7 +146,7 @@ AnnexTransfer::Progress AnnexTransfer::on_page(TimePoint now, VoterId from, cons
         return {};
     download.pages[page.index] = page.data.bytes;
     download.progressed_at = now;
-    if (is_in(Bytes(), download.pages)) {
+    if (std::ranges::contains(download.pages, Bytes())) {
         return page.index == download.last_requested ? Progress{request_pages(now, download)}
                                                      : Progress{};
     }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/lookup.h"
-
 namespace muster::election {
 
 namespace {
@@ -19,14 +17,14 @@ constexpr unsigned spreads_if_drained = 4;
 constexpr Duration max_expected_write = std::chrono::seconds(2);
 
 void add_id(std::vector<VoterId>& ids, VoterId id) {
-    if (!is_in(id, ids))
+    if (!std::ranges::contains(ids, id))
         ids.push_back(id);
 }
 
 bool tally(std::vector<VoterId>& ids, VoterId from, bool granted, const Record& record) {
     if (granted)
         add_id(ids, from);
-    return majority(record, [&ids](VoterId id) { return is_in(id, ids); });
+    return majority(record, [&ids](VoterId id) { return std::ranges::contains(ids, id); });
 }
 
 // Returns this node's entry in the record, or null if it is not a voter or is prepared.
@@ -134,11 +132,11 @@ bool Campaign::count_vote(VoterId from, bool granted, const Record& record) {
 }
 
 bool Campaign::reached(VoterId id) const {
-    return is_in(id, responded_) || is_in(id, responded_before_);
+    return std::ranges::contains(responded_, id) || std::ranges::contains(responded_before_, id);
 }
 
 bool Campaign::majority_responded(const Record& record) const {
-    return majority(record, [this](VoterId id) { return is_in(id, responded_); });
+    return majority(record, [this](VoterId id) { return std::ranges::contains(responded_, id); });
 }
 
 // The other voters' writes are expected to take as long.

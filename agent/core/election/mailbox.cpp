@@ -33,7 +33,7 @@ void Mailbox::send_deferred(const HardState& state, Output& out) {
 }
 
 void Mailbox::remember_address(TimePoint now, VoterId sender, const Endpoint& endpoint) {
-    if (addresses_.size() < max_addresses || addresses_.count(sender) != 0)
+    if (addresses_.size() < max_addresses || addresses_.contains(sender))
         addresses_[sender] = {endpoint, now};
 }
 

@@ -4,7 +4,6 @@
 
 #include "agent/core/election/field_codec.h"
 #include "swim/base/hash.h"
-#include "swim/base/lookup.h"
 
 namespace muster::election {
 
@@ -29,7 +28,7 @@ void Standbys::on_held(TimePoint now, Term term, const std::vector<std::uint64_t
     held_term_ = term;
     held_at_ = now;
     for (auto& [name, waiter] : waiting_)
-        if (is_in(xxh3_64(name), held))
+        if (std::ranges::contains(held, xxh3_64(name)))
             waiter.missing_since = never;
         else if (!continuous || waiter.missing_since == never)
             waiter.missing_since = now;
@@ -63,7 +62,7 @@ std::vector<StrandedStandby> Standbys::reported(TimePoint now,
     std::vector<StrandedStandby> all;
     for (const auto& [voter, each] : reports_) {
         for (const Bytes& name : each.names)
-            if (now < each.expires && !is_in(name, held))
+            if (now < each.expires && !std::ranges::contains(held, name))
                 all.push_back({name, voter});
     }
     return all;

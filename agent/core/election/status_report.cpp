@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/lookup.h"
-
 namespace muster::election {
 
 namespace {
@@ -61,7 +59,7 @@ void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
     for (const Voter& voter : record.voters) {
         const bool reachable = voter.id == state.id ||
                                (!context.lease && context.campaign.reached(voter.id)) ||
-                               is_in(voter.id, answering);
+                               std::ranges::contains(answering, voter.id);
         status.voters.push_back(
             {voter.name, reachable && !is_being_replaced(context, voter), voter.id});
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "agent/core/cluster/tags/muster_tag.h"
-#include "swim/base/lookup.h"
 #include "swim/wire/string_list.h"
 
 namespace muster {
@@ -16,7 +15,7 @@ constexpr Duration former_member_time = std::chrono::minutes(5);
 
 // Appends `entry` unless the list has it. Returns true if the list has changed.
 bool remember(Bytes entry, std::vector<Bytes>& list) {
-    if (is_in(entry, list))
+    if (std::ranges::contains(list, entry))
         return false;
     if (list.size() >= max_guard_entries)
         list.erase(list.begin());
@@ -36,7 +35,7 @@ bool has_entry_at(const std::vector<Bytes>& reaped, const Endpoint& address) {
 // Another cluster may get the address of a seed, but it rarely gets them all or has no others.
 bool are_rebuilt_seeds(const RemoteMembers& members, std::span<const Endpoint> seeds) {
     const auto count = std::ranges::count_if(
-        members.live, [&](const auto& each) { return is_in(each.second, seeds); });
+        members.live, [&](const auto& each) { return std::ranges::contains(seeds, each.second); });
     return count >= 2 && count == std::min(std::ssize(members.live), std::ssize(seeds));
 }
 
@@ -50,8 +49,9 @@ JoinGuard::JoinGuard(const NodeConfig& config, const cluster::Cluster& cluster)
     reached_ = swim::read_string_list(in);
     const std::vector<Bytes>& sources = config.seed_sources;
     has_new_seeds_ = !in.failed() && !sources.empty() &&
-                     std::ranges::none_of(
-                         sources, [this](const Bytes& each) { return is_in(each, old_sources_); });
+                     std::ranges::none_of(sources, [this](const Bytes& each) {
+                         return std::ranges::contains(old_sources_, each);
+                     });
     reaped_ = swim::read_string_list(in);  // 0.3.0 stored only the first two lists
 }
 
@@ -64,7 +64,7 @@ Bytes JoinGuard::save() const {
 }
 
 bool JoinGuard::has_reached(const Endpoint& seed) const {
-    return is_in(seed.plain().to_string(), reached_);
+    return std::ranges::contains(reached_, seed.plain().to_string());
 }
 
 bool JoinGuard::note_reached(const Endpoint& seed) {
@@ -86,7 +86,7 @@ bool JoinGuard::has_known(BytesView name, const Endpoint& address) const {
     const cluster::Member* member = cluster_.members().find(name);
     if (member != nullptr && is_present(member->status))
         return member->endpoint.plain() == address;
-    return knows(name) || is_in(reaped_entry(name, address), reaped_);
+    return knows(name) || std::ranges::contains(reaped_, reaped_entry(name, address));
 }
 
 bool JoinGuard::has_member_at(const Endpoint& address) const {
@@ -131,13 +131,13 @@ bool JoinGuard::admits(TimePoint now, const swim::PushPullMessage& request,
     const RemoteMembers peers(request, config_.swim.name);
     // A member that was renamed has only its address to show.
     const auto is_no_stranger = [&](const auto& each) {
-        return knows(each.first) || is_in(each.second, seeds) || has_member_at(each.second) ||
-               has_entry_at(reaped_, each.second);
+        return knows(each.first) || std::ranges::contains(seeds, each.second) ||
+               has_member_at(each.second) || has_entry_at(reaped_, each.second);
     };
     // Hosts that were rebuilt together know only each other, but their cluster knows their seed.
     const auto is_seed = [&](const Bytes& name) {
         const cluster::Member* member = cluster_.members().find(name);
-        return member != nullptr && is_in(member->endpoint.plain(), seeds);
+        return member != nullptr && std::ranges::contains(seeds, member->endpoint.plain());
     };
     // Only musterd reconnects to a member that it has reaped, and therefore no longer lists.
     const bool may_reconnect =

@@ -1,10 +1,10 @@
 #include "agent/core/node/repaired_events.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "agent/core/cluster/wire/query_messages.h"
-#include "swim/base/lookup.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/repair_messages.h"
 
@@ -25,7 +25,7 @@ std::optional<Bytes> original_message(const cluster::IncomingEvent& event,
         encode(original, payload);
         Bytes message;
         encode(swim::User{payload}, message);
-        if (is_in(swim::message_id(message), ids))
+        if (std::ranges::contains(ids, swim::message_id(message)))
             return payload;
     }
     return std::nullopt;

@@ -29,7 +29,7 @@ SnapshotDelta build_snapshot(const SnapshotSources& node,
         // Failed members stay on the reconnect list after they are reaped from the table.
         node.cluster.reconnect_list().for_each(
             [&](const Bytes& name, const Endpoint& endpoint, TimePoint failed) {
-                if (table.find(name) == table.end()) {
+                if (!table.contains(name)) {
                     saved.members.push_back(
                         {name, endpoint, {}, {}, cluster::Status::Failed, 0, 0, failed});
                 }

@@ -23,7 +23,7 @@ void SnapshotTracker::mark_tags_dirty(BytesView member) {
 }
 
 void SnapshotTracker::add(BytesView member) {
-    if (enabled_ && dirty_members_.find(member) == dirty_members_.end())
+    if (enabled_ && !dirty_members_.contains(member))
         dirty_members_.emplace(member);
 }
 

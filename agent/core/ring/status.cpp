@@ -115,7 +115,7 @@ AgreementCount::AgreementCount(Bytes ring, std::set<Bytes, std::less<>> expected
     : ring_(std::move(ring)), waiting_(std::move(expected)) {}
 
 void AgreementCount::add_response(BytesView from, BytesView payload) {
-    if (responses_.find(from) != responses_.end())
+    if (responses_.contains(from))
         return;
     responses_.emplace(Bytes(from), decode_status(payload));
     if (const auto position = waiting_.find(from); position != waiting_.end())

@@ -52,7 +52,7 @@ std::optional<Tag> find_tag(BytesView member, const cluster::Tags& tags, BytesVi
 }
 
 std::optional<Tag> find_tag_in_meta(BytesView member, BytesView meta, BytesView name) {
-    if (meta.find(name) == BytesView::npos)
+    if (!meta.contains(name))
         return std::nullopt;
     return find_tag(member, cluster::decode_tags(meta), name);
 }

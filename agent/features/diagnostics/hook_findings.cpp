@@ -5,7 +5,6 @@
 #include "agent/features/hooks/failure_advice.h"
 #include "agent/platform/format/escape.h"
 #include "swim/base/lists.h"
-#include "swim/base/lookup.h"
 
 namespace muster::diagnostics {
 namespace {
@@ -129,8 +128,7 @@ void check_serf_handlers(const HookFacts& facts, Report& out) {
 bool awaits_elected_leader(const hooks::Spec& spec) {
     const std::vector<std::string> filters = hooks::EventSet::split(spec.on_text);
     const auto is_leader_filter = [](const std::string& filter) {
-        return filter.find(':') == std::string::npos &&
-               (filter.find("leader") != std::string::npos || filter.starts_with("quorum"));
+        return !filter.contains(':') && (filter.contains("leader") || filter.starts_with("quorum"));
     };
     return !spec.on.contains(history::Kind::UnfencedLeader, {}) &&
            std::ranges::any_of(filters, is_leader_filter);
@@ -174,7 +172,7 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
         const std::string remedy =
             "copy the hook to " + hosts +
             ", in place of any copy with a former name, and run muster reload there";
-        if (hook.is_withheld && is_in(facts.leader, hook.missing_on)) {
+        if (hook.is_withheld && std::ranges::contains(hook.missing_on, facts.leader)) {
             out.add({"hook " + hook.name + " may run nowhere, because the leader " +
                          format::printable(facts.leader) + " lacks it",
                      "this host skips its events, because it is not a standby, a host may have "

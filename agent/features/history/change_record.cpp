@@ -144,7 +144,7 @@ bool is_reachability_event(const ChangeRecord& change) {
 }
 
 std::string claimant_address(const ChangeRecord& change) {
-    const bool is_ipv4 = change.addr.find(':') == Bytes::npos;
+    const bool is_ipv4 = !change.addr.contains(':');
     return (is_ipv4 ? change.addr : "[" + change.addr + "]") + ":" + std::to_string(change.port);
 }
 

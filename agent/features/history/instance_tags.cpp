@@ -5,7 +5,6 @@
 
 #include "agent/features/services/published.h"
 #include "swim/base/hash.h"
-#include "swim/base/lookup.h"
 
 namespace muster::history {
 
@@ -32,9 +31,9 @@ std::string tag_change_text(const std::vector<Bytes>& before, const std::vector<
                          const std::vector<Bytes>& others) {
         for (const Bytes& tag : tags) {
             const bool fits = text.size() + tag.size() < max_size;
-            if (!is_in(tag, others) && fits)
+            if (!std::ranges::contains(others, tag) && fits)
                 text.append(1, ' ').append(1, sign).append(tag);
-            is_cut = is_cut || (!fits && !is_in(tag, others));
+            is_cut = is_cut || (!fits && !std::ranges::contains(others, tag));
         }
     };
     add('+', after, before);

@@ -1,7 +1,8 @@
 #include "agent/features/history/marks.h"
 
+#include <algorithm>
+
 #include "agent/features/history/member_snapshot.h"
-#include "swim/base/lookup.h"
 
 namespace muster::history {
 
@@ -28,8 +29,10 @@ void mark_voter_majority(const std::vector<Bytes>& voters, std::size_t live,
     const std::size_t majority = voters.size() / 2 + 1;
     for (std::size_t i = changes.size(); i > 0; --i) {
         Change& change = changes[i - 1];
-        if (is_live(change.from) == is_live(change.to) || !is_in(change.subject, voters))
+        if (is_live(change.from) == is_live(change.to) ||
+            !std::ranges::contains(voters, change.subject)) {
             continue;
+        }
         if (is_live(change.from)) {
             if (++live == majority)
                 change.number = majority_lost_mark;

@@ -5,7 +5,6 @@
 #include "agent/features/hooks/split_guard.h"
 #include "agent/features/hooks/start_joins.h"
 #include "swim/base/assert.h"
-#include "swim/base/lookup.h"
 
 namespace muster::hooks {
 
@@ -55,7 +54,7 @@ void index_merged(DeliveryQueue::Group& group) {
 
 void DeliveryQueue::add(TimePoint now, const history::Delivery& delivery, Duration delay,
                         std::vector<std::uint64_t>& replaced) {
-    if (groups_.count(delivery.seq) != 0)
+    if (groups_.contains(delivery.seq))
         return;
     const BatchItem item{delivery.seq, delivery.kind, delivery.subject, delivery.attempts,
                          delivery.details};
@@ -263,7 +262,7 @@ bool DeliveryQueue::serves_stop(GroupId id, BytesView self) const {
     using history::Kind;
     const auto precedes = [&](Kind kind) {
         const Bytes subject = subject_of(kind, self);
-        return is_in(subject, groups_.at(id).subjects) && has_kind(subject, kind);
+        return std::ranges::contains(groups_.at(id).subjects, subject) && has_kind(subject, kind);
     };
     return precedes(Kind::LeaderLost) || precedes(Kind::UnfencedLeader) ||
            precedes(Kind::MemberLeave) || precedes(Kind::ServiceDown);
@@ -420,7 +419,7 @@ void DeliveryQueue::schedule_fronts(const std::vector<Bytes>& subjects) {
             continue;
         const GroupId id = queue->second.front();
         const Group& group = groups_.at(id);
-        if (!group.running && is_first(group, id) && startable_.count({TimePoint::min(), id}) == 0)
+        if (!group.running && is_first(group, id) && !startable_.contains({TimePoint::min(), id}))
             startable_.emplace(group.due, id);
     }
 }

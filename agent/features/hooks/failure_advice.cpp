@@ -11,8 +11,8 @@ namespace muster::hooks {
 namespace {
 
 bool has_symptom(BytesView output, std::initializer_list<BytesView> symptoms) {
-    return std::ranges::any_of(
-        symptoms, [output](BytesView each) { return output.find(each) != BytesView::npos; });
+    return std::ranges::any_of(symptoms,
+                               [output](BytesView each) { return output.contains(each); });
 }
 
 // dash prints "sh: 1: /path/script: not found" also if only the script's interpreter is missing.

@@ -1,10 +1,9 @@
 #include "agent/features/hooks/test_invocation.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
-
-#include "swim/base/lookup.h"
 
 namespace muster::hooks {
 
@@ -73,8 +72,10 @@ Invocation make_test_invocation(const Spec& spec, const Caller& caller,
                                 const history::MemberSnapshot& members, std::int64_t wall_ns) {
     Invocation invocation = made_up_invocation(spec, caller, members, wall_ns);
     // Only member events have a cause, but every hook must be able to recognise a test.
-    if (const std::string cause = "MUSTER_CAUSE=test"; !is_in(cause, invocation.environment))
+    if (const std::string cause = "MUSTER_CAUSE=test";
+        !std::ranges::contains(invocation.environment, cause)) {
         invocation.environment.push_back(cause);
+    }
     return invocation;
 }
 

@@ -1,5 +1,7 @@
 #include "agent/features/hosts/reports.h"
 
+#include <algorithm>
+
 #include "swim/base/lookup.h"
 #include "swim/wire/digest.h"
 
@@ -57,7 +59,7 @@ HostState Reports::state(TimePoint now, BytesView name, const List& ours) const 
 std::vector<Bytes> Reports::diverging_lists() const {
     std::vector<Bytes> lists;
     for (const auto& [name, entry] : entries_)
-        if (entry.diverging && !is_in(entry.diverging->sealed, lists))
+        if (entry.diverging && !std::ranges::contains(lists, entry.diverging->sealed))
             lists.push_back(entry.diverging->sealed);
     return lists;
 }

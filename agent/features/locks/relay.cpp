@@ -126,7 +126,7 @@ Duration Relay::timeout_of(const Body& body) const {
 // The sequence number is random, so that an answer to an earlier run of the agent matches nothing.
 std::uint64_t Relay::start(TimePoint now, Pending pending) {
     std::uint64_t seq = 0;
-    while (seq == 0 || pending_.count(seq) != 0)
+    while (seq == 0 || pending_.contains(seq))
         seq = random_.next();
     if (pending_.empty())
         next_due_ = never;
@@ -286,7 +286,7 @@ void Relay::time_out(Pending& pending) {
 }
 
 void Relay::on_not_leader(TimePoint now, std::uint64_t seq) {
-    if (pending_.count(seq) != 0)
+    if (pending_.contains(seq))
         search(now);
 }
 

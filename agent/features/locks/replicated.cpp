@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "swim/base/assert.h"
-#include "swim/base/lookup.h"
 
 namespace muster::locks {
 
@@ -34,8 +33,9 @@ std::uint32_t Replicated::cover_ms(std::size_t bucket) const {
 
 bool Replicated::is_settled(const KeptHold& hold) const {
     const auto all = versions();
-    return std::ranges::all_of(
-        all, [&hold](const Extension* version) { return is_in(hold, version->kept); });
+    return std::ranges::all_of(all, [&hold](const Extension* version) {
+        return std::ranges::contains(version->kept, hold);
+    });
 }
 
 bool Replicated::is_settled(const Job& job) const {

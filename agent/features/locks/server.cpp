@@ -102,7 +102,7 @@ void Server::serve(const Context& context, const Body& request) {
     response->cluster = cluster_;
     const bool waits = response->reason == Reason::Commit;
     const bool is_challenge = waits && response->state == State::Waiting && response->place != 0 &&
-                              suspects_.count(context.from.member) != 0;
+                              suspects_.contains(context.from.member);
     out_.push_back({context.from, context.seq, *std::move(response)});
     if (is_challenge)
         out_.push_back({context.from, context.seq, Turn{0, term_}});
@@ -748,7 +748,7 @@ void Server::adopt_entry(TimePoint now, const TableEntry& entry) {
         return;
     // A mirror may still list a lease that has lost its cover or has become a kept hold.
     if (entry.token != 0 &&
-        (entry.ttl_ms > replicated_.cover_ms(bucket) || inherited_kept_.count(entry.token) != 0)) {
+        (entry.ttl_ms > replicated_.cover_ms(bucket) || inherited_kept_.contains(entry.token))) {
         return;
     }
     Client client{

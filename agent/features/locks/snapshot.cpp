@@ -48,7 +48,7 @@ bool TableSnapshot::add(MirrorPage page) {
         return false;
     }
     const std::uint32_t windows = first_missing_ / pages_per_window;
-    while (pages_.count(first_missing_) != 0)
+    while (pages_.contains(first_missing_))
         ++first_missing_;
     return complete() || first_missing_ / pages_per_window > windows;
 }

@@ -23,7 +23,7 @@ namespace muster::locks {
 class RecentIds {
 public:
     void add(Id id);
-    bool contains(Id id) const { return ids_.count(id) != 0; }
+    bool contains(Id id) const { return ids_.contains(id); }
 
 private:
     std::set<Id> ids_;

@@ -76,7 +76,7 @@ void TableTransfer::tick(TimePoint now, std::vector<Outgoing>& out) {
         return;
     request_at_ = --requests_left_ > 0 ? now + request_interval : never;
     std::uint32_t missing = 0;
-    while (kept_ == wanted_ && pages_.count(missing) != 0)
+    while (kept_ == wanted_ && pages_.contains(missing))
         ++missing;
     for (const Bytes& voter : voters_)
         out.push_back({{voter}, 0, TableRequest{wanted_.cluster, wanted_.term, missing}});

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
-#include "swim/base/lookup.h"
 
 namespace muster::services {
 namespace {
@@ -75,8 +74,8 @@ bool has_tags(const cluster::Tags& tags, const cluster::Tags& required) {
 }
 
 bool has_instance_tags(std::span<const Bytes> tags, std::span<const Bytes> required) {
-    return std::ranges::all_of(required,
-                               [tags](const Bytes& wanted) { return is_in(wanted, tags); });
+    return std::ranges::all_of(
+        required, [tags](const Bytes& wanted) { return std::ranges::contains(tags, wanted); });
 }
 
 }  // namespace muster::services

@@ -16,7 +16,7 @@ namespace {
 bool names_checked_server(std::string_view authority, const CheckSpec& spec,
                           const Endpoint& target) {
     const auto with_port = [&spec](std::string_view text) {
-        const bool has_port = !text.ends_with(']') && text.find(':') != std::string_view::npos;
+        const bool has_port = !text.ends_with(']') && text.contains(':');
         return format::keyword(text) + (has_port ? "" : spec.tls ? ":443" : ":80");
     };
     const std::string wanted = with_port(authority);

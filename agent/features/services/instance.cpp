@@ -88,7 +88,7 @@ std::vector<Instance> instances_of(const Host& host, const std::vector<ServiceTa
 bool serves(const Host& host, BytesView service, const cluster::Tags& required) {
     const auto [first, last] =
         host.published ? host.published->section.range(service) : Section().range(service);
-    if (first == last && host.tags.find(service) == BytesView::npos)
+    if (first == last && !host.tags.contains(service))
         return false;
     const std::vector<Instance> instances = instances_of(host);
     return std::ranges::any_of(instances, [&](const Instance& each) {

@@ -11,8 +11,7 @@ Bytes encode_mark(Mark mark, const InstanceName& name) {
 }
 
 bool has_mark(BytesView counter, Mark mark, const InstanceName& name) {
-    return counter.find(static_cast<char>(mark)) != BytesView::npos &&
-           counter.find(encode_mark(mark, name)) != BytesView::npos;
+    return counter.contains(static_cast<char>(mark)) && counter.contains(encode_mark(mark, name));
 }
 
 }  // namespace muster::services

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/lookup.h"
-
 namespace muster::services {
 
 namespace {
@@ -115,7 +113,8 @@ void RoutingView::rebuild(TimePoint now) {
         if (has_just_left && may_have_instances(host))
             departure_ends_ = std::min(departure_ends_, host.gone_at + leave_time);
         host.doubted = is_doubted(host) && last_use.at(host.endpoint.plain()) == host.gone_at;
-        host.unconfirmed = host.status == Status::Alive && is_in(host.name, state_.unconfirmed);
+        host.unconfirmed =
+            host.status == Status::Alive && std::ranges::contains(state_.unconfirmed, host.name);
         if (host.doubted)
             next.doubted.emplace_back(host.name);
         has_peer = has_peer || (!host.self && host.status == Status::Alive);
@@ -184,8 +183,9 @@ TestTargets RoutingView::choose_targets(const Catalog& catalog) const {
         return targets;
     const std::vector<std::uint16_t>& untested = config_.untested_ports;
     for (auto& [service, endpoints] : catalog.test_targets()) {
-        std::erase_if(endpoints,
-                      [&](const auto& each) { return is_in(each.first.port(), untested); });
+        std::erase_if(endpoints, [&](const auto& each) {
+            return std::ranges::contains(untested, each.first.port());
+        });
         if (targets.size() + endpoints.size() <= max_tested)
             targets.merge(endpoints);
     }

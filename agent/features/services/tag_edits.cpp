@@ -1,6 +1,6 @@
 #include "agent/features/services/tag_edits.h"
 
-#include "swim/base/lookup.h"
+#include <algorithm>
 
 namespace muster::services {
 
@@ -8,20 +8,21 @@ void TagEdits::edit(std::span<const Bytes> declared, std::span<const Bytes> add,
                     std::span<const Bytes> remove) {
     for (const Bytes& tag : remove) {
         std::erase(added, tag);
-        if (is_in(tag, declared) && !is_in(tag, removed))
+        if (std::ranges::contains(declared, tag) && !std::ranges::contains(removed, tag))
             removed.push_back(tag);
     }
     for (const Bytes& tag : add) {
         std::erase(removed, tag);
-        if (!is_in(tag, declared) && !is_in(tag, added))
+        if (!std::ranges::contains(declared, tag) && !std::ranges::contains(added, tag))
             added.push_back(tag);
     }
 }
 
 std::vector<Bytes> TagEdits::applied_to(std::vector<Bytes> declared) const {
-    std::erase_if(declared, [this](const Bytes& tag) { return is_in(tag, removed); });
+    std::erase_if(declared,
+                  [this](const Bytes& tag) { return std::ranges::contains(removed, tag); });
     for (const Bytes& tag : added)
-        if (!is_in(tag, declared))
+        if (!std::ranges::contains(declared, tag))
             declared.push_back(tag);
     return declared;
 }

@@ -52,10 +52,8 @@ Lookup look_up_service(std::span<const BytesView> labels, const Zone& zone) {
 
 Lookup look_up(std::span<const BytesView> labels, BytesView datacenter, const Zone& zone) {
     // The zone's names use dots only between labels.
-    if (std::ranges::any_of(labels,
-                            [](BytesView label) { return label.find('.') != BytesView::npos; })) {
+    if (std::ranges::any_of(labels, [](BytesView label) { return label.contains('.'); }))
         return {};
-    }
     const auto take = [&labels](BytesView last) {
         const bool matches = !labels.empty() && labels.back() == last;
         if (matches)

@@ -38,7 +38,7 @@ Result<void> check_mdns_cluster(std::string_view cluster) {
     constexpr std::size_t max_size = 57;  // with "_serf_", it fills a label
     const bool is_plain = ascii::has_only(cluster, ascii::is_alphanumeric, "-_.");
     if (cluster.empty() || cluster.size() > max_size || !is_plain || cluster.ends_with('.') ||
-        cluster.find("..") != std::string_view::npos) {
+        cluster.contains("..")) {
         return Error{
             "must be a name of 1 to 57 letters, digits, hyphens, underscores and inner dots, got "
             "'" +

@@ -104,7 +104,7 @@ void Zone::add_tag_parents() const {
         return;
     for (const Catalog::Ref ref : table_->catalog->candidates({})) {
         for (const Bytes& tag : nameable_tags(table_->catalog->description(ref)))
-            if (tag.find('.') == Bytes::npos)
+            if (!tag.contains('.'))
                 names_.try_emplace(backwards("_" + tag + ".service"));
     }
 }

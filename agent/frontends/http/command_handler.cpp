@@ -11,7 +11,6 @@
 
 #include "agent/frontends/http/commands_openapi.h"
 #include "agent/platform/format/input.h"
-#include "swim/base/lookup.h"
 
 namespace muster::http {
 
@@ -69,7 +68,7 @@ void CommandHandler::serve_command(const SharedExchange& exchange, const std::st
     }
     // Browsers add this header, and send a simple POST to any site without asking it first.
     if (const std::string_view origin = exchange->header("Origin");
-        !origin.empty() && !is_in(format::keyword(origin), origins_)) {
+        !origin.empty() && !std::ranges::contains(origins_, format::keyword(origin))) {
         return exchange->respond(command_error(
             forbidden, "a web page may not send commands (add its origin to http_origins)"));
     }

@@ -9,6 +9,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <mutex>
 #include <utility>
@@ -16,7 +17,6 @@
 #include "agent/frontends/http/inlet.h"
 #include "agent/frontends/http/query_params.h"
 #include "swim/base/errno_text.h"
-#include "swim/base/lookup.h"
 
 namespace muster::http {
 
@@ -232,7 +232,7 @@ void Listener::close_abandoned() {
 // Returns the rejection of a request, or nullopt if it is acceptable.
 std::optional<Response> Listener::check(evhttp_request* request) const {
     const auto& methods = options_.methods;
-    if (!is_in(method_of(request), methods)) {
+    if (!std::ranges::contains(methods, method_of(request))) {
         Response response = handler_.rejection(
             method_not_allowed, "only " + join_methods(methods, " and ") + " are allowed");
         response.headers.emplace_back("Allow", join_methods(methods, ", "));

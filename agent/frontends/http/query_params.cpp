@@ -12,7 +12,6 @@
 #include "agent/platform/format/suggest.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/lists.h"
-#include "swim/base/lookup.h"
 
 namespace muster::http {
 
@@ -31,7 +30,9 @@ Result<void> set_members_at(const Argument& argument, MembersQuery& query) {
 Result<void> set_status(const Argument& argument, MembersQuery& query) {
     static constexpr std::array statuses{"alive", "suspect", "leaving", "left", "failed"};
     query.statuses = format::split_list(format::keyword(argument.value));
-    const auto is_known = [](const Bytes& status) { return is_in(status, statuses); };
+    const auto is_known = [](const Bytes& status) {
+        return std::ranges::contains(statuses, status);
+    };
     if (query.statuses.empty() || !std::ranges::all_of(query.statuses, is_known)) {
         return Error{"expected alive, suspect, leaving, left or failed, got '" + argument.value +
                      "'"};

@@ -87,7 +87,7 @@ Result<Target> read_target(evhttp_request* request) {
         return malformed;
     Target target;
     target.path = percent_decode(path, /*plus_is_space=*/false);
-    if (target.path.find('\0') != std::string::npos)
+    if (target.path.contains('\0'))
         return malformed;
     // The path is empty for "//", "?a=b" and an absolute URI without a path.
     if (target.path.empty())

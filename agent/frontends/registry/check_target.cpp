@@ -23,7 +23,7 @@ void add_basic_authorization(BytesView credentials, services::HttpHeaders& heade
         })) {
         return;
     }
-    const bool has_password = credentials.find(':') != BytesView::npos;
+    const bool has_password = credentials.contains(':');
     std::string value = "Basic ";
     format::append_base64(percent_decode(credentials) + (has_password ? "" : ":"), value);
     headers.emplace_back("Authorization", value);
@@ -42,7 +42,7 @@ Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,
     const std::size_t colon = text.ends_with(']') ? BytesView::npos : text.rfind(':');
     BytesView host = text.substr(0, colon);
     // Some clients put every host in brackets, as only IPv6 needs. Consul accepts that.
-    if (host.starts_with('[') && host.ends_with(']') && host.find(':') == BytesView::npos)
+    if (host.starts_with('[') && host.ends_with(']') && !host.contains(':'))
         host = host.substr(1, host.size() - 2);
     const std::uint64_t port = colon == BytesView::npos || text.ends_with(':')
                                    ? default_port
@@ -55,7 +55,7 @@ Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,
         return {};
     }
     const Result<Endpoint> ip = Endpoint::parse(host.empty() ? "0.0.0.0" : host, 0);
-    if (!ip || (!host.ends_with(']') && host.find(':') != BytesView::npos))
+    if (!ip || (!host.ends_with(']') && host.contains(':')))
         return Error{"its target needs a host such as 10.0.0.1, [::1] or web-1.example.org"};
     const char* const loopback = ip->is_ipv4() ? "127.0.0.1" : "::1";
     check.host = ip->is_wildcard() ? loopback : ip->ip_text();

@@ -11,7 +11,7 @@ namespace muster::format {
 namespace {
 
 bool is_one_of(char c, std::string_view characters) {
-    return characters.find(c) != std::string_view::npos;
+    return characters.contains(c);
 }
 
 // Returns true if `c` is more likely a shell's wildcard than a repetition of `before`. Inside a

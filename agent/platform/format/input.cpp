@@ -53,7 +53,7 @@ std::optional<std::pair<std::string, std::string>> split_pair(std::string_view t
     if (equals == std::string_view::npos || key.empty())
         return std::nullopt;
     std::string_view value = text.substr(equals + 1);
-    if (white_space.find(text[equals - 1]) != std::string_view::npos)
+    if (white_space.contains(text[equals - 1]))
         value = trim(value);
     while (value.ends_with('\n') || value.ends_with('\r'))
         value.remove_suffix(1);

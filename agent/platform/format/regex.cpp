@@ -36,8 +36,7 @@ Result<Regex> Regex::compile(BytesView text, Matching matching) {
 
 // Latin-1 and UTF-8 agree on ASCII. A pattern with an escape above \xff needs Unicode.
 Result<Regex> Regex::compile_for(BytesView text, BytesView subject) {
-    const bool fits_latin1 =
-        is_ascii(subject) && is_ascii(text) && text.find("\\x{") == BytesView::npos;
+    const bool fits_latin1 = is_ascii(subject) && is_ascii(text) && !text.contains("\\x{");
     return compile(text, Matching::Anywhere, fits_latin1 ? Alphabet::Latin1 : Alphabet::Unicode);
 }
 

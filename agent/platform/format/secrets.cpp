@@ -18,7 +18,7 @@ constexpr BytesView shell_escape_letters = "abeEfnrtv";
 constexpr BytesView shell_escape_values = "\a\b\x1b\x1b\f\n\r\t\v";
 
 bool is_quoting(char c) {
-    return quoting_characters.find(c) != BytesView::npos;
+    return quoting_characters.contains(c);
 }
 
 // Decodes what follows a backslash in $'...'. Returns the byte, and how much of `text` spells it.
@@ -54,7 +54,7 @@ UnquotedText strip_quoting(BytesView text, bool decodes_escapes) {
             c = decoded;
             at += size;
         }
-        if (word_separators.find(c) != BytesView::npos) {
+        if (word_separators.contains(c)) {
             has_separator = !out.bytes.empty();
         } else if (!is_quoting(c)) {
             if (std::exchange(has_separator, false))

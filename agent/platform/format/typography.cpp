@@ -4,8 +4,6 @@
 #include <array>
 #include <span>
 
-#include "swim/base/lookup.h"
-
 namespace muster::format {
 
 namespace {
@@ -26,9 +24,8 @@ std::size_t leading_size(std::string_view text, std::span<const std::string_view
 }  // namespace
 
 bool has_curly_quote(std::string_view text) {
-    return std::ranges::any_of(curly_quotes, [&](std::string_view quote) {
-        return text.find(quote) != std::string_view::npos;
-    });
+    return std::ranges::any_of(curly_quotes,
+                               [&](std::string_view quote) { return text.contains(quote); });
 }
 
 std::string dash_advice(std::string_view word) {
@@ -48,7 +45,7 @@ std::string dash_advice(std::string_view word) {
 
 std::string quote_advice(std::string_view word) {
     // A word with a space was quoted properly, so its curly quotes are a part of the text.
-    if (word.find(' ') != std::string_view::npos)
+    if (word.contains(' '))
         return {};
     while (leading_size(word, curly_quotes) == 0) {
         const std::size_t equals = word.find('=');
@@ -65,7 +62,7 @@ std::vector<std::string> typography_advice(const std::vector<std::string>& argum
         if (argument == "--")
             break;
         for (const std::string& advice : {dash_advice(argument), quote_advice(argument)})
-            if (!advice.empty() && !is_in(advice, all))
+            if (!advice.empty() && !std::ranges::contains(all, advice))
                 all.push_back(advice);
     }
     return all;

@@ -12,7 +12,7 @@ namespace muster {
 
 void append_journal_field(std::string_view name, BytesView value, std::string& out) {
     out.append(name);
-    if (value.find('\n') == BytesView::npos) {
+    if (!value.contains('\n')) {
         out += '=';
     } else {
         out += '\n';

@@ -32,8 +32,7 @@ Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_po
     const bool has_port = colon != std::string_view::npos;
     const std::string_view host = text.substr(0, colon);
     const bool is_name = is_host_name(host) && !is_numeric(host);
-    const bool is_ip = (host.starts_with('[') || host.find(':') == std::string_view::npos) &&
-                       Endpoint::parse(host, 0);
+    const bool is_ip = (host.starts_with('[') || !host.contains(':')) && Endpoint::parse(host, 0);
     if (!is_name && !(has_port && (host.empty() || is_ip))) {
         return Error{"'" + std::string(text) +
                      "' is not an address (examples: 10.0.0.1, 10.0.0.1:7946, [::1]:7946, "

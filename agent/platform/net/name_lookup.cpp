@@ -13,7 +13,6 @@
 #include "agent/platform/net/host_port.h"
 #include "agent/platform/net/interfaces.h"
 #include "swim/base/errno_text.h"
-#include "swim/base/lookup.h"
 
 namespace muster::net {
 
@@ -81,7 +80,7 @@ Result<std::vector<Endpoint>> look_up_host(const std::string& name) {
     std::vector<Endpoint> addresses;
     for (const addrinfo* at = found; at != nullptr; at = at->ai_next) {
         const std::optional<Endpoint> address = from_sockaddr(at->ai_addr);
-        if (address && !is_in(*address, addresses))
+        if (address && !std::ranges::contains(addresses, *address))
             addresses.push_back(*address);
     }
     if (addresses.empty())

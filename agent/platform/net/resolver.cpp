@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "agent/platform/net/interfaces.h"
-#include "swim/base/lookup.h"
 
 namespace muster::net {
 
@@ -45,7 +44,7 @@ void add_addresses(const Result<std::vector<Endpoint>>& addresses, std::uint16_t
     out.error.clear();
     for (const Endpoint& address : *addresses) {
         const Endpoint endpoint = address.plain().with_port(port);
-        if (!is_in(endpoint, out.endpoints))
+        if (!std::ranges::contains(out.endpoints, endpoint))
             out.endpoints.push_back(endpoint);
     }
 }

@@ -304,7 +304,7 @@ void Streams::start() {
 
 void Streams::open(const swim::StreamOpen& request) {
     Impl& s = *impl_;
-    MUSTER_ASSERT(!request.id.inbound && s.connections.count(request.id) == 0);
+    MUSTER_ASSERT(!request.id.inbound && !s.connections.contains(request.id));
     ++s.counters.opened;
     const SocketAddress target = to_socket(request.to, s.ipv6);
     if (!target.fits || request.to.port() == 0) {

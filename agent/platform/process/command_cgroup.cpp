@@ -83,7 +83,7 @@ std::optional<std::string> own_cgroup(const std::string& cgroup, const std::stri
             own = line.substr(3);
     std::istringstream mounts(mountinfo);
     // A path with ".." is outside this process's cgroup namespace.
-    while (own && own->find("/..") == std::string::npos && std::getline(mounts, line)) {
+    while (own && !own->contains("/..") && std::getline(mounts, line)) {
         std::istringstream words(line);
         const std::vector<std::string> fields{std::istream_iterator<std::string>(words), {}};
         const std::size_t separator = line.find(" - cgroup2 ");

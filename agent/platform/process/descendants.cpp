@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -16,7 +17,6 @@
 #include <system_error>
 
 #include "swim/base/integers.h"
-#include "swim/base/lookup.h"
 
 namespace muster::process {
 
@@ -140,7 +140,7 @@ std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded
         const auto [begin, end] = children.equal_range(next.back());
         next.pop_back();
         for (auto child = begin; child != end; ++child) {
-            if (is_in(child->second, excluded))
+            if (std::ranges::contains(excluded, child->second))
                 continue;
             found.push_back(child->second);
             next.push_back(child->second);
@@ -158,8 +158,10 @@ std::vector<pid_t> groups_below(pid_t leader) {
     std::vector<pid_t> pids{leader};
     for (std::size_t next = 0; next < pids.size(); ++next) {
         const pid_t group = getpgid(pids[next]);
-        if (group > 1 && group != leader && group != getpgrp() && !is_in(group, groups))
+        if (group > 1 && group != leader && group != getpgrp() &&
+            !std::ranges::contains(groups, group)) {
             groups.push_back(group);
+        }
         if (is_muster(pids[next]))
             continue;
         const std::vector<pid_t> children = children_of(pids[next]);
@@ -176,7 +178,7 @@ bool is_running(pid_t pid) {
 std::optional<pid_t> find_running_in(const std::vector<pid_t>& groups) {
     std::optional<pid_t> found;
     for_each_process([&](pid_t pid) {
-        if (!found && is_in(getpgid(pid), groups) && is_running(pid))
+        if (!found && std::ranges::contains(groups, getpgid(pid)) && is_running(pid))
             found = pid;
     });
     return found;

@@ -1,8 +1,9 @@
 #include "agent/platform/process/job_control.h"
 
+#include <algorithm>
+
 #include "agent/platform/process/descendants.h"
 #include "agent/platform/process/group_witness.h"
-#include "swim/base/lookup.h"
 
 namespace muster::process {
 
@@ -53,7 +54,7 @@ void follow_stop(int report) {
     const pid_t command = report / NSIG;
     const int stop_signal = report % NSIG;
     // Any process may send SIGURG.
-    if (!is_in(stop_signal, job_control_signals))
+    if (!std::ranges::contains(job_control_signals, stop_signal))
         return;
     // The command may have been continued since the report. This order leaves no gap: the check
     // notices an earlier SIGCONT, and a later one cancels the raised signal.

@@ -80,7 +80,7 @@ void ProcessPool::on_readable(TimePoint now) {
         const std::uint64_t id = events[i].data.u64;  // copied because the field is unaligned
         ready.insert(id);
     }
-    if (ready.count(orphan_pipes_id) != 0)
+    if (ready.contains(orphan_pipes_id))
         orphan_pipes_.on_readable(now);
     for (const std::uint64_t id : ready) {
         const auto found = running_.find(id);

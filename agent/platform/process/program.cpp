@@ -51,7 +51,7 @@ std::vector<std::string> candidates(std::string_view search_path, const std::str
 }
 
 bool contains_nul(const std::string& text) {
-    return text.find('\0') != std::string::npos;
+    return text.contains('\0');
 }
 
 // Returns true if the PATH search should continue: the file is absent or inaccessible here.
@@ -109,7 +109,7 @@ Result<Program> Program::prepare(std::vector<std::string> arguments,
         return Error{"cannot run " + name + ": the working directory path contains a NUL byte"};
 
     Program program;
-    if (name.find('/') == std::string::npos) {
+    if (!name.contains('/')) {
         program.search_path_ = path_of(environment);
         program.paths_ = candidates(program.search_path_, name);
     } else {

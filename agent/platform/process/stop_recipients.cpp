@@ -16,7 +16,6 @@
 #include <system_error>
 
 #include "agent/platform/process/descendants.h"
-#include "swim/base/lookup.h"
 
 namespace muster::process {
 
@@ -106,7 +105,7 @@ std::vector<pid_t> take_readers(std::vector<pid_t>& pids, pid_t writer) {
     const std::vector<std::string> pipes = output_pipes(writer);
     std::vector<pid_t> readers;
     for (const pid_t pid : pids)
-        if (is_in(input_of(pid), pipes))
+        if (std::ranges::contains(pipes, input_of(pid)))
             readers.push_back(pid);
     for (const pid_t reader : readers)
         std::erase(pids, reader);
@@ -171,7 +170,7 @@ bool is_shell_name(std::string_view program) {
     if (program.starts_with('-'))  // a login shell
         program.remove_prefix(1);
     program = program.substr(0, program.find_last_not_of("0123456789.-") + 1);  // as in ksh93
-    return is_in(program, shells);
+    return std::ranges::contains(shells, program);
 }
 
 std::vector<pid_t> stop_recipients(pid_t main) {

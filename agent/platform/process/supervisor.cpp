@@ -24,7 +24,6 @@
 #include "agent/platform/process/stop_recipients.h"
 #include "agent/platform/process/unsignallable.h"
 #include "swim/base/errno_text.h"
-#include "swim/base/lookup.h"
 
 namespace muster::process {
 
@@ -55,7 +54,7 @@ bool is_stop_signal(int signal) {
 
 void add_stop_recipients(std::vector<pid_t>& recipients, pid_t job) {
     for (const pid_t pid : stop_recipients(job))
-        if (!is_in(pid, recipients))
+        if (!std::ranges::contains(recipients, pid))
             recipients.push_back(pid);
 }
 
@@ -274,7 +273,7 @@ private:
             return;
         const std::vector<pid_t> running = descendants_of(getpid());
         for (const pid_t job : std::exchange(left_to_trap_, {}))
-            if (is_in(job, running))
+            if (std::ranges::contains(running, job))
                 add_stop_recipients(recipients, job);
     }
 

@@ -1,5 +1,6 @@
 #include "agent/storage/store/data_file.h"
 
+#include <algorithm>
 #include <system_error>
 
 #include "agent/features/data/document.h"
@@ -13,7 +14,6 @@
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
 #include "swim/base/hash.h"
-#include "swim/base/lookup.h"
 
 namespace muster::store {
 
@@ -52,7 +52,8 @@ Bytes DataFile::open(const std::string& directory) {
     if (!loss_.empty())
         loss_.append("; ").append(kind_.after_loss);
     // The marker of a cluster's file outlasts a loss, which every start reports until the repair.
-    const bool awaits_repair = !loss_.empty() && is_in(kind_.name, files_of(FileOwner::Cluster));
+    const bool awaits_repair =
+        !loss_.empty() && std::ranges::contains(files_of(FileOwner::Cluster), kind_.name);
     (void)set_marker(marker_, awaits_repair || may_exist(path_));
     return *section;
 }

@@ -5,7 +5,6 @@
 #include "agent/frontends/api/protocol/leader.h"
 #include "cli/commands/leader.h"
 #include "cli/table.h"
-#include "swim/base/lookup.h"
 #include "swim/base/shell_words.h"
 
 namespace muster::cli {
@@ -111,7 +110,8 @@ private:
                           "that: see `muster hosts` and `muster doctor --all`)");
         }
         const auto stays = [&](const api::LeaderReply::Voter& voter) {
-            return voter.reachable && voter.name != change_.evicted && !is_in(voter.name, cut_off);
+            return voter.reachable && voter.name != change_.evicted &&
+                   !std::ranges::contains(cut_off, voter.name);
         };
         const auto left =
             static_cast<std::uint64_t>(std::ranges::count_if(election_.voters, stays));
@@ -142,7 +142,8 @@ private:
 
     Result<void> await_earlier_change() {
         const auto is_changing = [this] {
-            return is_in(admin_.status().self, hosts_in(admin_, hosts::HostState::Changing));
+            return std::ranges::contains(hosts_in(admin_, hosts::HostState::Changing),
+                                         admin_.status().self);
         };
         if (is_changing())
             progress("waiting for the previous key change to end");

@@ -107,7 +107,7 @@ std::string unencrypted_notice(std::span<const MemberKeys> members) {
     // Serf's protocol fixes this error text.
     const auto may_encrypt = [](const MemberKeys& member) {
         return member.status == api::MemberStatus::Alive &&
-               member.error.find("encryption not enabled") == std::string::npos;
+               !member.error.contains("encryption not enabled");
     };
     if (std::ranges::any_of(members, may_encrypt))
         return "";

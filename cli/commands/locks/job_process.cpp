@@ -14,7 +14,6 @@
 #include "agent/platform/process/job_control.h"
 #include "agent/platform/process/program.h"
 #include "swim/base/errno_text.h"
-#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -75,7 +74,7 @@ public:
         constexpr int reply_timeout_ms = 1000;
         constexpr int spread_time_ms = 200;
         // A SIGCONT during the wait would erase the witnesses' record of Ctrl-Z.
-        if (!is_in(signal, process::job_control_signals))
+        if (!std::ranges::contains(process::job_control_signals, signal))
             poll(nullptr, 0, spread_time_ms);
         const bool reached_group = inside_.received(signal, reply_timeout_ms);
         const bool reached_all = outside_.received(signal, reply_timeout_ms);
@@ -128,7 +127,7 @@ public:
             }
             if (info.si_signo != SIGCHLD)
                 forward(info.si_signo);
-            if (is_in(info.si_signo, process::job_control_signals))
+            if (std::ranges::contains(process::job_control_signals, info.si_signo))
                 stop_request_ = info.si_signo;
             // The shell sees only this process, so it must stop when Ctrl-Z has stopped the job.
             if (is_stopped_ && stop_request_ != 0)

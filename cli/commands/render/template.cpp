@@ -247,7 +247,7 @@ Result<Template> Template::compile(std::string source) {
     if (source.size() > max_size)
         return Error{"the template is larger than 64 KiB"};
     // No tag would be recognised, so the template would be copied to the output.
-    if (source.find('\0') != std::string::npos)
+    if (source.contains('\0'))
         return Error{"the template is in UTF-16 or is not text (save it as UTF-8)"};
     if (constexpr BytesView byte_order_mark = "\xef\xbb\xbf"; source.starts_with(byte_order_mark))
         source.erase(0, byte_order_mark.size());

@@ -30,10 +30,10 @@ bool is_inert_character(BytesView character, Escaping escaping) {
     const char c = character.front();
     // Braces and '$' would start an expression in Jinja or a shell, even inside quotes.
     if (escaping == Escaping::OneLine)
-        return c >= ' ' && c <= '~' && BytesView("\"'`\\{}$%").find(c) == BytesView::npos;
+        return c >= ' ' && c <= '~' && !BytesView("\"'`\\{}$%").contains(c);
     if (c == ',')
         return escaping != Escaping::Item;
-    return ascii::is_alphanumeric(c) || BytesView("._-:/+=@").find(c) != BytesView::npos;
+    return ascii::is_alphanumeric(c) || BytesView("._-:/+=@").contains(c);
 }
 
 std::string json_escaped(BytesView text) {
@@ -51,10 +51,8 @@ std::string json_escaped(BytesView text) {
 std::string percent_escaped(BytesView text, Escaping escaping) {
     // A value that was read from a file or a pipe usually ends with a line break.
     const BytesView trimmed = text.substr(0, text.find_last_not_of("\r\n") + 1);
-    if (escaping == Escaping::OneLine ||
-        (!trimmed.empty() && trimmed.find('\n') == BytesView::npos)) {
+    if (escaping == Escaping::OneLine || (!trimmed.empty() && !trimmed.contains('\n')))
         text = trimmed;
-    }
     std::string out;
     for (std::size_t at = 0; at < text.size();) {
         const BytesView character = text.substr(at, format::utf8_length(text, at));

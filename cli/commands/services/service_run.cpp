@@ -13,7 +13,6 @@
 #include "agent/platform/process/unsignallable.h"
 #include "cli/commands/services/attacher.h"
 #include "swim/base/errno_text.h"
-#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -33,7 +32,7 @@ bool is_leaving_ring(const Context& context) {
     const auto rings = stats->sections.find("ring_members");
     const auto is_leaving = [&](const auto& each) {
         const Result<api::RingReply> ring = context.request(commands::ring, {.ring = each.first});
-        return ring && is_in(api::stat(*stats, "agent", "name"), ring->leaving);
+        return ring && std::ranges::contains(ring->leaving, api::stat(*stats, "agent", "name"));
     };
     return rings != stats->sections.end() && std::ranges::any_of(rings->second, is_leaving);
 }

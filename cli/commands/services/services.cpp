@@ -26,7 +26,7 @@ std::string check_service_name(const std::string& text) {
 }
 
 std::string check_member_tag_filter(const std::string& text) {
-    if (text.find('=') != std::string::npos)
+    if (text.contains('='))
         return {};
     return "expected KEY=VALUE, got '" + text + "'; for an instance's own tag, use --instance-tag";
 }

@@ -40,8 +40,7 @@ bool matches_filter(const MemberRow& row, const std::vector<std::string>& words)
     for (const std::string& tag : tag_texts(member))
         text += "\n" + tag;
     text = ascii::lowercase(text);
-    return std::ranges::all_of(
-        words, [&](const std::string& word) { return text.find(word) != std::string::npos; });
+    return std::ranges::all_of(words, [&](const std::string& word) { return text.contains(word); });
 }
 
 // Returns a sort key that puts IPv4 first and compares addresses numerically.

@@ -6,7 +6,6 @@
 
 #include "agent/features/history/leader_tracker.h"
 #include "swim/address_change.h"
-#include "swim/base/lookup.h"
 #include "swim/base/startup.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/availability/small_cluster.h"
@@ -599,7 +598,7 @@ RoleFaults flap_leader(std::uint64_t seed, bool restarts_successor) {
             faults.nowhere += step;
         else if (holders.size() > 1)
             faults.twice += step;
-        if (!holders.empty() && !is_in(claims.hosts().back(), holders))
+        if (!holders.empty() && !std::ranges::contains(holders, claims.hosts().back()))
             faults.wrong_record += step;
     }
     CHECK(claims.holders() == Hosts{0});
@@ -731,7 +730,7 @@ TEST_CASE("View leader: the last host to stop names its former leader until it h
     sim.after(4s, [&] { sim.heal(); });
     CHECK_FALSE(sim.run_until([&] { return sim.leader(1).leader != sim.name(0); }, 1min));
     CHECK(sim.converged());
-    CHECK_FALSE(is_in(1U, claims.hosts()));
+    CHECK_FALSE(std::ranges::contains(claims.hosts(), 1U));
 }
 
 TEST_CASE("View leader: a host whose leader had left or failed is ready and leads at once") {

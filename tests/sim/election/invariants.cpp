@@ -82,7 +82,7 @@ void Invariants::check_leader(HostId host, const Election& election) {
                            world_[host].name + " is one");
     }
     const Key committed = election.lease()->committed;
-    if (committed != Key{} && committed == state.key() && history.committed.count(committed) == 0)
+    if (committed != Key{} && committed == state.key() && !history.committed.contains(committed))
         check_commit(history, *state.record);
 }
 

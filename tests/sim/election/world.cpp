@@ -213,7 +213,7 @@ void World::transmit(HostId from, const Outgoing& outgoing) {
     sending(from, *message);
     ++messages_;
     const HostId to = find(outgoing);
-    if (to == hosts_.size() || to == from || network_.blocked.count({from, to}) != 0)
+    if (to == hosts_.size() || to == from || network_.blocked.contains({from, to}))
         return;
     links_.link() = static_cast<const muster::sim::Link&>(network_);
     const muster::sim::Fate fate =

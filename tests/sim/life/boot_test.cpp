@@ -115,7 +115,7 @@ TEST_CASE("Boot: a cloned disk is detected, however late its network comes") {
     sim.run_for(30s);
     const std::vector<Notice>& notices = sim.host(clone).notices;
     CHECK(std::ranges::any_of(notices, [](const Notice& notice) {
-        return notice.text.find("the data directory is a copy") != std::string::npos;
+        return notice.text.contains("the data directory is a copy");
     }));
     CHECK(sim.sees(0, original, Status::Alive));
     CHECK(sim.sees(0, original).endpoint == sim.endpoint(original));

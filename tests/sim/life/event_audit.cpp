@@ -4,8 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "swim/base/lookup.h"
-
 namespace muster::sim {
 
 namespace {
@@ -61,8 +59,9 @@ void EventAudit::await(HostId host, const std::vector<Bytes>& payloads) {
 }
 
 const Fleet* EventAudit::fleet_of(HostId host) const {
-    const auto found = std::ranges::find_if(
-        fleets_, [host](const Fleet* fleet) { return is_in(host, fleet->hosts()); });
+    const auto found = std::ranges::find_if(fleets_, [host](const Fleet* fleet) {
+        return std::ranges::contains(fleet->hosts(), host);
+    });
     return found == fleets_.end() ? nullptr : *found;
 }
 

@@ -98,7 +98,7 @@ private:
     void cut() {
         const Hosts side = some(own_.hosts(), own_.hosts().size() - 1);
         Hosts rest = own_.hosts();
-        std::erase_if(rest, [&](HostId host) { return is_in(host, side); });
+        std::erase_if(rest, [&](HostId host) { return std::ranges::contains(side, host); });
         sim_.partition(side, rest);
         if (coin())
             own_.change_key(side.front());
@@ -336,10 +336,10 @@ private:
 
     // A change of `join` takes a restart.
     void replace_seed(HostId old) {
-        if (!is_in(old, own_.seeds()))
+        if (!std::ranges::contains(own_.seeds(), old))
             return;
         Hosts seeds = but(own_.seeds(), old);
-        if (!is_in(own_.hosts().back(), seeds))
+        if (!std::ranges::contains(seeds, own_.hosts().back()))
             seeds.push_back(own_.hosts().back());
         own_.set_seeds(seeds);
         for (const HostId host : own_.hosts()) {
@@ -356,7 +356,8 @@ private:
         for (const Fleet* fleet : {&own_, &other_}) {
             const Fleet& foreign = fleet == &own_ ? other_ : own_;
             const auto has_name = [&](HostId host) { return sim_.name(host) == name; };
-            if (is_in(observer, fleet->hosts()) && std::ranges::any_of(foreign.hosts(), has_name)) {
+            if (std::ranges::contains(fleet->hosts(), observer) &&
+                std::ranges::any_of(foreign.hosts(), has_name)) {
                 FAIL(sim_.name(observer)
                      << " was joined by " << name << " at " << sim_.elapsed() / 1s << " s");
             }

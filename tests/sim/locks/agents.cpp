@@ -74,7 +74,7 @@ void Agents::drop_mirror_messages(HostId voter, bool drops) {
 }
 
 bool Agents::is_too_new(const SentDatagram& sent) const {
-    if (unmirrored_.count(sent.from) + unmirrored_.count(*sent.to) == 0)
+    if (!unmirrored_.contains(sent.from) && !unmirrored_.contains(*sent.to))
         return false;
     const std::optional<locks::Message> message = lock_message_in(sent.packet);
     return message && std::visit(

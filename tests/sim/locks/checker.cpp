@@ -64,7 +64,7 @@ void LockChecker::on_kept(HostId host, const locks::Holder& holder, TimePoint be
 // The lease stays valid for the other checks, because the reply could as well have been lost.
 void LockChecker::on_told_lost(const locks::Holder& holder) {
     const auto found = leases_.find(holder.id());
-    if (found != leases_.end() && is_valid(found->second) && revoked_.count(holder.token()) == 0) {
+    if (found != leases_.end() && is_valid(found->second) && !revoked_.contains(holder.token())) {
         // After a reset, the new cluster rejects all tokens of the old one.
         if (holder.last_reply().cluster == found->second.cluster)
             complain("a valid lease was answered with Lost: " + describe(found->second));

@@ -25,7 +25,7 @@ public:
 
     // Ends all faults, and starts every host that is not lost for good.
     void stop();
-    bool is_lost(HostId host) const { return lost_.count(host) != 0; }
+    bool is_lost(HostId host) const { return lost_.contains(host); }
     bool recovers() const { return !lost_.empty(); }
     // Returns true if these faults change the set of voters.
     bool changes_voters() const { return changes_voters_ || loses_majority_; }

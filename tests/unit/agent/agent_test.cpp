@@ -66,7 +66,7 @@ struct Fixture {
     bool logged(const std::string& text) const {
         bool found = false;
         log.recent([&](LogLevel, std::int64_t, std::string_view line) {
-            found = found || line.find(text) != std::string_view::npos;
+            found = found || line.contains(text);
         });
         return found;
     }
@@ -301,7 +301,7 @@ TEST_CASE("Agent: a packet with the wrong label is counted, logged and not answe
     CHECK(stats["rejected"]["label"] == "2");
     CHECK(f.logged("was rejected: its label does not match"));
     // Only the ping with the right label was answered.
-    CHECK(neighbour.receive().find("blue") != Bytes::npos);
+    CHECK(neighbour.receive().contains("blue"));
     CHECK(recv(neighbour.fd(), nullptr, 0, MSG_DONTWAIT) < 0);
 }
 
@@ -330,7 +330,7 @@ TEST_CASE("Agent: encrypts acks with the primary key, and reports undecryptable 
     CHECK(stats["serf"]["encrypted"] == "true");
     CHECK(f.logged("was rejected: it cannot be decrypted (check the sender's keyring)"));
     const Bytes answer = neighbour.receive();
-    CHECK(answer.find("SeqNo") == Bytes::npos);
+    CHECK(!answer.contains("SeqNo"));
     swim::Seal primary;
     primary.set_keys(test::ring_of("a"));
     const swim::Opened opened = primary.open_packet(answer);
@@ -362,7 +362,7 @@ TEST_CASE("Agent: warns about unencrypted gossip at startup, and never logs a ke
     CHECK(f.logged("not encrypted") == !text.empty());
     const std::vector<std::string> warnings = f.agent->backend().status.warnings();
     CHECK(std::ranges::any_of(warnings, [&text = text](const std::string& warning) {
-              return warning.find(text) != std::string::npos;
+              return warning.contains(text);
           }) == !text.empty());
     CHECK_FALSE(f.logged("kkkk"));
     CHECK_FALSE(f.logged("a2tra2tra2tra2tra2traw"));

@@ -131,7 +131,7 @@ TEST_CASE("commands: a command is found only by its exact name") {
     const auto is_found = [&](const std::string& name) {
         const std::string reply = TestSession(backend).send(R"({"Command":")" + name + "\"}\n");
         REQUIRE_FALSE(reply.empty());
-        return reply.find(errors::unsupported_command) == std::string::npos;
+        return !reply.contains(errors::unsupported_command);
     };
     for (const char* name : {"handshake", "auth", "members", "members-filtered", "join", "leave",
                              "force-leave", "tags", "stats", "stream", "monitor", "stop"}) {

@@ -48,7 +48,7 @@ struct FakeRemote final : RemoteBackend {
             if (!replies.contains(member))
                 reply.replies.push_back({.member = member, .error = "it cannot answer"});
         for (const auto& [member, each] : replies)
-            if (request.all || is_in(member, request.members))
+            if (request.all || std::ranges::contains(request.members, member))
                 reply.replies.push_back(each);
         done(reply);
     }

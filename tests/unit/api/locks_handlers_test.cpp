@@ -184,8 +184,7 @@ TEST_CASE_METHOD(LockClient,
     access.may_lock = GENERATE(true, false);
     TestSession user(conn, access);
     const auto is_allowed = [&](const std::string& command) {
-        return user.send(R"({"Command":")" + command + "\"}\n").find("permission denied") ==
-               std::string::npos;
+        return !user.send(R"({"Command":")" + command + "\"}\n").contains("permission denied");
     };
     for (const char* command : {"lock-hold", "lock-release", "job-claim", "job-finish"})
         CHECK(is_allowed(command) == access.may_lock);

@@ -98,7 +98,7 @@ TEST_CASE("stream: sends the user events and queries that match the filter") {
     std::string names;
     const std::string lines = conn.take_output();
     for (const char* name : {"deploy", "other", "load"})
-        if (lines.find(R"("Name":")" + std::string(name) + "\"") != std::string::npos)
+        if (lines.contains(R"("Name":")" + std::string(name) + "\""))
             names += (names.empty() ? "" : " ") + std::string(name);
     CHECK(names == hears);
 }

@@ -232,9 +232,7 @@ TEST_CASE("Server: a slow subscriber loses records, receives their count, and co
         world.loop.poll();
     }
     const std::uint64_t dropped = world.server->stats().records_dropped;
-    world.until([&] {
-        return peer.has_line() && peer.received.find(R"("Event":"lost")") != std::string::npos;
-    });
+    world.until([&] { return peer.has_line() && peer.received.contains(R"("Event":"lost")"); });
     CHECK_THAT(peer.received,
                EndsWith("\"Event\":\"lost\",\"Lost\":" + std::to_string(dropped) + "}\n"));
     const auto lines = std::ranges::count(peer.received, '\n');

@@ -16,7 +16,7 @@ constexpr char query_line[] = "{\"Command\":\"query\",\"Name\":\"load\",\"Reques
 
 bool has(Peer& peer, const char* text) {
     peer.read();
-    return peer.received.find(text) != std::string::npos;
+    return peer.received.contains(text);
 }
 
 }  // namespace

@@ -128,9 +128,7 @@ TEST_CASE("Server: answers all pipelined requests in order, even with a small qu
     for (int seq = 0; seq < 200; ++seq)
         lines += R"({"Command":"members","Seq":)" + std::to_string(seq) + "}\n";
     peer.send(lines);
-    world.until([&] {
-        return peer.has_line() && peer.received.find("{\"Seq\":199,") != std::string::npos;
-    });
+    world.until([&] { return peer.has_line() && peer.received.contains("{\"Seq\":199,"); });
     std::size_t at = 0;
     for (int seq = 0; seq < 200; ++seq) {
         at = peer.received.find("{\"Seq\":" + std::to_string(seq) + ",", at);

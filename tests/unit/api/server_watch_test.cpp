@@ -40,8 +40,8 @@ struct Journal {
 };
 
 bool has_all(Peer& peer) {
-    return peer.has_line() && peer.received.find(R"("Subject":"e)" + std::to_string(change_count) +
-                                                 "\"") != std::string::npos;
+    return peer.has_line() &&
+           peer.received.contains(R"("Subject":"e)" + std::to_string(change_count) + "\"");
 }
 
 }  // namespace

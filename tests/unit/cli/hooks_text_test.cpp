@@ -123,7 +123,7 @@ TEST_CASE("dead_letters_text: marks an overtaken letter, and advises removing on
     overtaken.seq = 5;
     overtaken.overtaken_by = "member-join";
     const std::string text = dead_letters_text({overtaken, letter("")});
-    CHECK(text.find("5    member-failed (overtaken by member-join)") != std::string::npos);
+    CHECK(text.contains("5    member-failed (overtaken by member-join)"));
     CHECK_THAT(text, EndsWith("  muster hooks remove page 5\n"));
     CHECK_THAT(api::to_json(overtaken), EndsWith("\"overtaken_by\":\"member-join\"}\n"));
 }

@@ -56,8 +56,7 @@ TEST_CASE("write_new_keyring: the error names the path and the cause") {
     const Result<void> result = write_new_keyring("/nowhere/keyring", key);
     REQUIRE(!result);
     CHECK_THAT(result.error().text, Contains("/nowhere/keyring") && Contains("No such file"));
-    CHECK(write_new_keyring("/nowhere/keyring", "no key").error().text.find("/nowhere") ==
-          std::string::npos);
+    CHECK(!write_new_keyring("/nowhere/keyring", "no key").error().text.contains("/nowhere"));
 }
 
 TEST_CASE("keygen: prints the key or writes a new keyring file") {

@@ -165,7 +165,7 @@ TEST_CASE("query: a member's outcome cannot forge a line") {
     last.unanswered.emplace().push_back({"n2", "failed", "x\nack from n3"});
     const std::string text = query_record_text(last, {}, /*wants_acks=*/false);
     CHECK(text.starts_with("no answer from n2: x"));
-    CHECK(text.find("\nack") == std::string::npos);
+    CHECK(!text.contains("\nack"));
 }
 
 TEST_CASE("query: records without a sender are skipped") {
@@ -242,6 +242,5 @@ TEST_CASE("reachability: fails if fewer than half of the members that have not l
     agent.start();
     const Outcome outcome = muster_at(agent, {"reachability"});
     CHECK(outcome.status == (has_left ? ExitStatus::Done : ExitStatus::No));
-    CHECK((outcome.output.find("fewer than half of the 3 members") == std::string::npos) ==
-          has_left);
+    CHECK((!outcome.output.contains("fewer than half of the 3 members")) == has_left);
 }

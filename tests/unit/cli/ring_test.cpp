@@ -76,7 +76,7 @@ TEST_CASE("ring show: prints text and JSON, and escapes names") {
     const Outcome text = muster_at(agent, {"ring", "show"});
     CHECK_THAT(text.output, StartsWith("ring default, vnodes, fingerprint " + fingerprint(agent)));
     CHECK_THAT(text.output, Contains("n\\x1b[2J") && Contains("%\n"));
-    CHECK(text.output.find('\x1b') == std::string::npos);
+    CHECK(!text.output.contains('\x1b'));
     const Outcome json = muster_at(agent, {"--format=json", "ring", "show"});
     CHECK_THAT(json.output, Contains("\"members\":[{\"name\":\"n\\u001b[2J\",\"weight\":1,") &&
                                 Contains("\"pending\":null,\"pending_ms\":null,\"held_out\":[]"));

@@ -224,7 +224,7 @@ TEST_CASE("monitor: warns only if the agent's log_level hides requested lines") 
     const std::string path = agent.config.path;
     run({"monitor", "--log-level", requested}, {.muster_api = path.c_str()}, terminal);
     CHECK_THAT(terminal.output, EndsWith("err bad\n"));
-    CHECK((terminal.errors.find("log_level is " + logged) != std::string::npos) == warns);
+    CHECK((terminal.errors.contains("log_level is " + logged)) == warns);
 }
 
 TEST_CASE("version: prints the version without an agent") {

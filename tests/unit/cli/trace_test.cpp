@@ -40,8 +40,9 @@ TEST_CASE("trace: the JSON has one line per agent") {
     const std::string json = api::to_json_lines(trace().members);
     CHECK(std::ranges::count(json, '\n') == 6);
     CHECK(json.starts_with("{\"member\":\"n1\",\"from\":null,\"by_serf\":false,\"after_ms\":0"));
-    CHECK(json.find("{\"member\":\"n2\",\"from\":\"n1\",\"by_serf\":false,\"after_ms\":1.2,"
-                    "\"depth\":1,\"sending\":1}\n") != std::string::npos);
+    CHECK(
+        json.contains("{\"member\":\"n2\",\"from\":\"n1\",\"by_serf\":false,\"after_ms\":1.2,"
+                      "\"depth\":1,\"sending\":1}\n"));
     CHECK(
         json.ends_with("{\"member\":\"n6\",\"from\":null,\"by_serf\":false,\"after_ms\":null,"
                        "\"depth\":1,\"sending\":1}\n"));

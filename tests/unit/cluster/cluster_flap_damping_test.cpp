@@ -177,14 +177,14 @@ TEST_CASE("Cluster: sends its holds only to joining members") {
     REQUIRE(to_newcomer->held.size() == 1);
     CHECK(to_newcomer->held[0].name == "n");
     CHECK(to_newcomer->held[0].remaining == Config{}.hold_time);
-    CHECK(plain.find("MusterHeld") == Bytes::npos);
+    CHECK(!plain.contains("MusterHeld"));
     // The keys stay in alphabetical order.
     CHECK(joining.find("LeftMembers") < joining.find("MusterHeld"));
     CHECK(joining.find("MusterHeld") < joining.find("QueryLTime"));
     agent.pass(1min);
     Bytes later;
     agent.cluster.user_state(later, agent.now);
-    CHECK(later.find("MusterHeld") == Bytes::npos);
+    CHECK(!later.contains("MusterHeld"));
 }
 
 TEST_CASE("Cluster: imports the peer's holds on unknown members when joining") {

@@ -294,7 +294,7 @@ TEST_CASE("FlapDamper: holds are encoded as names and milliseconds") {
     PushPull state;
     state.held = fixture.damper.export_holds(at(2500us));
     encode(state, bytes);
-    CHECK(bytes.find("MusterHeld" + from_hex("82a161cd2710a162cd270e")) != Bytes::npos);
+    CHECK(bytes.contains("MusterHeld" + from_hex("82a161cd2710a162cd270e")));
 
     swim::Scratch scratch;
     const Result<PushPull> decoded = decode_push_pull(bytes, scratch);

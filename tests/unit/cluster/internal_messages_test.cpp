@@ -102,7 +102,7 @@ TEST_CASE("Internal messages: a truncated payload is rejected, and the error nam
             } else if (type == "keyResponse") {
                 const auto response = decode_key_response(cut);
                 REQUIRE_FALSE(response);
-                CHECK(response.error().text.find("key query response") != std::string::npos);
+                CHECK(response.error().text.contains("key query response"));
             }
         }
     }

@@ -54,7 +54,7 @@ public:
         }
     }
     void update(BytesView name) {
-        if (entries.count(name) > 0)
+        if (entries.contains(name))
             emit("member-update", name);
     }
     void suspect(BytesView name, bool suspect) {

@@ -174,12 +174,12 @@ TEST_CASE("Serf messages: accepts the field encodings that Serf accepts") {
         const std::string name = vector.at("case");
         const std::string field = name.substr(0, name.find(' '));
         const Bytes body = from_hex(vector.at("hex"));
-        if (field.size() != 1 || BytesView("BLSTU").find(field) == BytesView::npos)
+        if (field.size() != 1 || !BytesView("BLSTU").contains(field))
             continue;
         INFO("case " << name);
         const Bytes message = with_field(field, BytesView(body).substr(3));
         const bool accepted = vector.at("accepted_by_v0.9.4") || vector.at("accepted_by_head");
-        CHECK(decodes(message) == (accepted && not_taken.count(name) == 0));
+        CHECK(decodes(message) == (accepted && !not_taken.contains(name)));
         ++checked;
     }
     CHECK(checked == 46);

@@ -627,9 +627,8 @@ TEST_CASE("Name conflict: the peers' votes decide whether the name is kept") {
     const std::string& said = agent.out.notices[0].text;
     CHECK(said.find("name conflict: 10.0.0.9:7946 claims the name self, which this agent uses at "
                     "10.0.0.1:7946: ") == 0);
-    CHECK(said.find(lost ? "so it exits without leaving" : "so the name is kept") !=
-          std::string::npos);
-    CHECK(said.find("--node") != std::string::npos);
+    CHECK(said.contains(lost ? "so it exits without leaving" : "so the name is kept"));
+    CHECK(said.contains("--node"));
     CHECK(agent.out.replies.empty());
     // A later conflict starts a new vote.
     agent.see(conflict_event("self", 9));
@@ -642,8 +641,7 @@ TEST_CASE("Name conflict: the name is kept if there are no peers to vote") {
     agent.pass(3200ms);
     CHECK_FALSE(agent.out.name_lost);
     REQUIRE(agent.out.notices.size() == 1);
-    CHECK(agent.out.notices[0].text.find("no member voted, so the name is kept") !=
-          std::string::npos);
+    CHECK(agent.out.notices[0].text.contains("no member voted, so the name is kept"));
 }
 
 TEST_CASE("Name conflict: no vote starts for a peer's name, a previous address, or if disabled") {

@@ -86,7 +86,7 @@ TEST_CASE("encode_filters: rejects an invalid or oversized regex") {
     request.filter_tags = {{"role", expression}};
     const auto filters = encode_filters(request);
     REQUIRE_FALSE(filters);
-    CHECK(filters.error().text.find(why) != std::string::npos);
+    CHECK(filters.error().text.contains(why));
 }
 
 TEST_CASE("Query filters: more than 16 tag filters are rejected and match no member") {

@@ -36,7 +36,7 @@ TEST_CASE("choose_relays: returns distinct members other than this node") {
         CHECK(chosen.size() == count);
         std::ranges::sort(chosen);
         CHECK(std::ranges::adjacent_find(chosen) == chosen.end());
-        CHECK(std::ranges::find(chosen, endpoint(0)) == chosen.end());
+        CHECK(!std::ranges::contains(chosen, endpoint(0)));
     }
 }
 

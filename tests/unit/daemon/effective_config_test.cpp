@@ -107,10 +107,10 @@ TEST_CASE("effective_config: lists rings and hooks as written") {
     CHECK(entries.at("ring.cache").value == "vnodes = \"16\"");
     CHECK(entries.at("ring.cache").where == "/e/musterd.toml:2");
     const std::string& page = entries.at("hook.page").value;
-    CHECK(page.find("on = \"conflict\"") != std::string::npos);
-    CHECK(page.find("run = [\"/bin/p\", \"x\"]") != std::string::npos);
-    CHECK(page.find("environment = (secret)") != std::string::npos);
-    CHECK(page.find("hidden-thing") == std::string::npos);
+    CHECK(page.contains("on = \"conflict\""));
+    CHECK(page.contains("run = [\"/bin/p\", \"x\"]"));
+    CHECK(page.contains("environment = (secret)"));
+    CHECK(!page.contains("hidden-thing"));
 }
 
 TEST_CASE("effective_config: redacts secrets completely") {
@@ -122,8 +122,8 @@ TEST_CASE("effective_config: redacts secrets completely") {
     CHECK(entries.at("encrypt_key").value == "(secret)");
     CHECK(entries.at("rpc_auth").value == "(secret)");
     for (const auto& [key, entry] : entries) {
-        CHECK(entry.value.find("the-token") == std::string::npos);
-        CHECK(entry.value.find("AAECAw") == std::string::npos);
+        CHECK(!entry.value.contains("the-token"));
+        CHECK(!entry.value.contains("AAECAw"));
     }
 }
 

@@ -134,7 +134,7 @@ TEST_CASE("import_serf: a key without an equivalent gets a note with advice") {
     settings_of(made);
     const std::string name = key.substr(1, key.find('"', 1) - 1);
     CHECK(has_note(made, name + ": "));
-    CHECK(made.toml.find(name) == std::string::npos);
+    CHECK(!made.toml.contains(name));
 }
 
 TEST_CASE("import_serf: discover is imported and needs no seeds") {

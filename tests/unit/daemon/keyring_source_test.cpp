@@ -33,7 +33,7 @@ struct Files {
                 return copies;
             return std::string_view(name) == "CREDENTIALS_DIRECTORY" ? credentials : nullptr;
         };
-        all.exists = [this](const std::string& path) { return files.count(path) != 0; };
+        all.exists = [this](const std::string& path) { return files.contains(path); };
         all.read_keyring = [this](const std::string& path) -> Result<swim::Keyring> {
             const auto found = files.find(path);
             if (found == files.end() || found->second == "!")

@@ -655,7 +655,7 @@ TEST_CASE("load: rejects invalid keys without printing them") {
     CHECK(world.errors() ==
           "m.toml:1: encrypt_key: expected a key of 16, 24 or 32 bytes in padded base64");
     world.file = "encrypt_key = ['c2VjcmV0IHNlY3JldA==']";
-    CHECK(world.errors().find("c2Vj") == std::string::npos);
+    CHECK(!world.errors().contains("c2Vj"));
     world.file = "encrypt_key = 'YmJiYmJiYmJiYmJiYmJiYg=='\nkeyring = '/k'";
     CHECK(world.errors() == "m.toml:1: encrypt_key: encrypt_key and keyring cannot be combined");
     CHECK(world.errors({"--keyring", "/k"}).find("--keyring: ") == 0);

@@ -63,8 +63,7 @@ TEST_CASE("rehearse: rejects an unknown scenario and lists the valid ones") {
     REQUIRE(!result);
     CHECK(result.error().text.starts_with("unknown scenario 'earthquake'; choose one of:\n  rol"));
     for (const sim::Scenario& scenario : sim::scenarios()) {
-        CHECK(result.error().text.find("\n  " + std::string(scenario.name) + ": ") !=
-              std::string::npos);
+        CHECK(result.error().text.contains("\n  " + std::string(scenario.name) + ": "));
         CHECK(validate_rehearsal({.scenario = std::string(scenario.name)}));
     }
     CHECK(
@@ -133,7 +132,6 @@ TEST_CASE("rehearse: missing figures are null in the JSON") {
     CHECK(json["detection"]["median_ms"].is_null());
     CHECK(json["convergence"]["reached"] == false);
     CHECK(json["convergence"]["time_s"].is_null());
-    CHECK(json["convergence"]["divergence"].get<std::string>().find("does not run") !=
-          std::string::npos);
+    CHECK(json["convergence"]["divergence"].get<std::string>().contains("does not run"));
     CHECK(json["unreported"] == 4);
 }

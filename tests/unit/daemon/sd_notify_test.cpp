@@ -152,7 +152,7 @@ TEST_CASE("status_text: a member name cannot inject a line") {
     AgentStatus agent_status = three_alive();
     agent_status.mode = election::Mode::View;
     agent_status.leader = "n1\nREADY=1";
-    CHECK(status_text(agent_status).find('\n') == std::string::npos);
+    CHECK(!status_text(agent_status).contains('\n'));
 }
 
 TEST_CASE("StatusReporter: reports ready after joining") {

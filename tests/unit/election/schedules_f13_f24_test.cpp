@@ -343,7 +343,7 @@ TEST_CASE("Election: one corrupt slot loses no acknowledged state (F22)") {
     // If both slots are corrupt, the voter gets a new identity and reports it.
     const LoadedState lost = choose_slot(rotten, rotten, "A");
     CHECK(!lost.slot);
-    CHECK(lost.problem.find("new voter id") != std::string::npos);
+    CHECK(lost.problem.contains("new voter id"));
     CHECK(!choose_slot(after, after, "B").slot);
     CHECK(choose_slot(Bytes(slot_size, '\0'), "", "A").problem.empty());
 }

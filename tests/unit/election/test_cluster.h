@@ -202,9 +202,9 @@ private:
         from.to_release.append_range(out.release);
         for (const Outgoing& message : out.messages) {
             const SentMessage mail{name, message.to_name, message.bytes};
-            if (withheld_kinds_.count(to_string(mail.message().body)) != 0)
+            if (withheld_kinds_.contains(to_string(mail.message().body)))
                 withheld.push_back(mail);
-            else if (cut_.count({mail.from, mail.to}) == 0 && mail.from != mail.to)
+            else if (!cut_.contains({mail.from, mail.to}) && mail.from != mail.to)
                 mail_.push_back(mail);
         }
         if (out.write) {

@@ -346,8 +346,8 @@ TEST_CASE("explain: advises a new invitation for a name conflict among invited h
     Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
     claimed.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
     const std::string advice = explain_n3({joined(hour), claimed}, live)->sentences.back();
-    CHECK(advice.find("muster invite") != std::string::npos);
-    CHECK(advice.find("--node") == std::string::npos);
+    CHECK(advice.contains("muster invite"));
+    CHECK(!advice.contains("--node"));
 }
 
 TEST_CASE("explain: a replacement reports the conflict over its name only until it is accepted") {
@@ -357,7 +357,7 @@ TEST_CASE("explain: a replacement reports the conflict over its name only until 
     Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
     claimed.endpoint = *self.name_holder;
     const auto advises_renaming = [&](const std::vector<Change>& changes) {
-        return explain_n3(changes, self)->sentences.back().find("--node") != std::string::npos;
+        return explain_n3(changes, self)->sentences.back().contains("--node");
     };
     // A failed host makes no claim, so the history has no conflict.
     CHECK(explain_n3({joined(hour)}, self)->sentences.at(2) ==

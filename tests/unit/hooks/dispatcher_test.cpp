@@ -16,7 +16,6 @@
 #include <string>
 #include <vector>
 
-#include "swim/base/lookup.h"
 #include "swim/base/startup.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
@@ -466,8 +465,7 @@ TEST_CASE("Dispatcher: a timeout kills a hook's processes without blocking other
     const pid_t child = std::stoi(lines_of(out).front());
     world.until([&] {
         return kill(child, 0) != 0 ||
-               lines_of("/proc/" + std::to_string(child) + "/stat").front().find(") Z") !=
-                   std::string::npos;
+               lines_of("/proc/" + std::to_string(child) + "/stat").front().contains(") Z");
     });
 }
 
@@ -720,9 +718,9 @@ TEST_CASE("Dispatcher: only a hook that keeps a member list or selects gap gets 
     world.journaling->flush(world.clock.now());
     world.rest();
     world.publish(failed("n1"));
-    world.until([&] { return is_in("member-failed", lines_of(out)); });
+    world.until([&] { return std::ranges::contains(lines_of(out), "member-failed"); });
     world.rest();
-    CHECK(is_in("resync", lines_of(out)) == is_resynced);
+    CHECK(std::ranges::contains(lines_of(out), "resync") == is_resynced);
     CHECK(world.status().waiting == 0);
     CHECK(world.notes.empty());
 }
@@ -837,7 +835,7 @@ TEST_CASE("Dispatcher: a missing program is a failure with a clear error") {
     world.until([&] { return world.status().dead == 1; });
     world.rest();
     CHECK(world.dead().front().status == 127);
-    CHECK(world.dead().front().output.find("/no/such/program") != std::string::npos);
+    CHECK(world.dead().front().output.contains("/no/such/program"));
 }
 
 TEST_CASE("Dispatcher: the status counts overtaken letters without waiting for the disk") {

@@ -79,13 +79,13 @@ TEST_CASE("make_invocation: hostile member data cannot inject variables or colum
     CHECK(have.at("MUSTER_CAUSE_BY") == with_zeros_shown(bytes));
     CHECK(have.at("MUSTER_HOOK") == "h");
     for (const std::string& entry : got.environment)
-        CHECK(entry.find('\0') == std::string::npos);
+        CHECK(!entry.contains('\0'));
     CHECK(lines(got.input) == 1);
     CHECK(std::ranges::count(got.input, '\t') == 3);
     REQUIRE(got.fd3_input);
     CHECK(lines(*got.fd3_input) == 1);
     const auto json = nlohmann::json::parse(*got.fd3_input);
-    if (!json.contains("member_base64") && bytes.find('\xff') == Bytes::npos)
+    if (!json.contains("member_base64") && !bytes.contains('\xff'))
         CHECK(json.at("member").get<std::string>() == bytes);
 }
 

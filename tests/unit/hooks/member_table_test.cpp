@@ -49,7 +49,7 @@ struct Script {
         std::istringstream lines(input);
         for (std::string name, rest;
              std::getline(lines, name, '\t') && std::getline(lines, rest);) {
-            const bool wanted = !only_web || rest.find("\tweb\t") != std::string::npos;
+            const bool wanted = !only_web || rest.contains("\tweb\t");
             const bool is_list = event == "start" || event == "resync";
             const bool is_update = event == "member-update";
             if (event == "member-join" ||

@@ -14,7 +14,7 @@ std::string surveyed(Survey& survey, Duration time, const Line& line, BytesView 
     std::string hosts;
     for (const Question& question : survey.tick(TimePoint(time), line)) {
         hosts += question.member;
-        survey.note(TimePoint(time), question.member, lacking.find(question.member) == Bytes::npos);
+        survey.note(TimePoint(time), question.member, !lacking.contains(question.member));
     }
     return hosts;
 }

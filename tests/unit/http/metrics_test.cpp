@@ -147,7 +147,7 @@ TEST_CASE("metrics: the agent's statistics follow Prometheus's conventions") {
           R"(muster_queue_messages{queue="intents"} 1)"}) {
         const auto all = lines(text);
         INFO(line);
-        CHECK(std::ranges::find(all, line) != all.end());
+        CHECK(std::ranges::contains(all, line));
     }
 }
 

@@ -43,7 +43,7 @@ struct LockCluster {
     Reply ask(sim::HostId host, const Request& request) {
         const RequestId id = ++last_request;
         world.lock_request(host, id, request);
-        REQUIRE(world.run_until([&] { return replies.count(id) != 0; }, 2s));
+        REQUIRE(world.run_until([&] { return replies.contains(id); }, 2s));
         return replies[id];
     }
 

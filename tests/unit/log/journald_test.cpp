@@ -139,7 +139,7 @@ TEST_CASE("Log: sends fields to journald and falls back to stderr") {
     std::string line;
     for (char c = 0; c != '\n' && read(ends[0], &c, 1) == 1;)
         line += c;
-    CHECK(line.find(" warn it is away\n") != std::string::npos);
+    CHECK(line.contains(" warn it is away\n"));
     std::vector<std::string> kept;
     log.recent([&](LogLevel, std::int64_t, std::string_view text) { kept.emplace_back(text); });
     CHECK(kept == std::vector<std::string>{"plain", "member a\\x0aMUSTER_TO=left", "it is away"});

@@ -33,7 +33,7 @@ public:
     // Reads lines until one contains `last`. Blocks until the test times out if none does.
     std::vector<std::string> lines_until(const std::string& last) {
         std::vector<std::string> lines;
-        while (lines.empty() || lines.back().find(last) == std::string::npos) {
+        while (lines.empty() || !lines.back().contains(last)) {
             const std::size_t end = buffer_.find('\n');
             if (end != std::string::npos) {
                 lines.push_back(buffer_.substr(0, end));

@@ -15,7 +15,7 @@ TEST_CASE("nonce_for: returns unique nonces, or zero without encryption") {
     for (int i = 0; i < 10000; ++i)
         all.insert(net::nonce_for(seal));
     CHECK(all.size() == 10000);
-    CHECK(all.count(swim::Nonce{}) == 0);
+    CHECK(!all.contains(swim::Nonce{}));
 
     swim::Seal lax({}, {.outgoing = false});
     lax.set_keys(test::ring_of("a"));

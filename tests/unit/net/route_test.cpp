@@ -176,5 +176,5 @@ TEST_CASE("source_toward: returns loopback for a loopback destination") {
 
 TEST_CASE("own_addresses: includes loopback") {
     const auto own = net::own_addresses();
-    CHECK(std::ranges::find(own, at("127.0.0.1")) != own.end());
+    CHECK(std::ranges::contains(own, at("127.0.0.1")));
 }

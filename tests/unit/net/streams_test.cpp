@@ -499,7 +499,7 @@ TEST_CASE("Streams: each side encrypts with its own primary key") {
     REQUIRE(loop.run_until([&] { return peer.closed(); }));
     CHECK(two.callbacks == CallbackLog{"ping 1", "ping 2"});
     CHECK(peer.got.size() == swim::sealed_stream_header + swim::seal_overhead + ack(2).size());
-    CHECK(peer.got.find("SeqNo") == Bytes::npos);
+    CHECK(!peer.got.contains("SeqNo"));
     CHECK(peer.got.substr(0, 4) == Bytes("\x0A\0\0\0", 4));
 }
 

@@ -123,8 +123,8 @@ TEST_CASE("Node: a query is sent if it fits into a packet, and is refused otherw
         REQUIRE(sent.error().text == refusal);
     }
     a.pass(2s);
-    CHECK(std::ranges::any_of(
-        a.packets, [&](const Bytes& packet) { return packet.find(query.payload) != Bytes::npos; }));
+    CHECK(std::ranges::any_of(a.packets,
+                              [&](const Bytes& packet) { return packet.contains(query.payload); }));
 }
 
 TEST_CASE("Node: a query over query_size_limit is refused with Serf's error") {
@@ -339,15 +339,15 @@ TEST_CASE("Node: a leave sends the intent before the dead message") {
                 said += 'd';
     }
     CHECK(said.find('i') == 0);
-    CHECK(said.find('d') != std::string::npos);
-    CHECK(said.find('?') == std::string::npos);
+    CHECK(said.contains('d'));
+    CHECK(!said.contains('?'));
 }
 
 TEST_CASE("Node: oversized tags are rejected without side effects") {
     NodeFixture a;
     const auto refused = a.node.set_tags(a.now, 3, {{"long", Bytes(600, 'x')}});
     REQUIRE_FALSE(refused);
-    CHECK(refused.error().text.find("bytes") != std::string::npos);
+    CHECK(refused.error().text.contains("bytes"));
     CHECK(a.node.tags() == config().tags);
     CHECK(a.node.incarnation() == 1);
 }

@@ -356,7 +356,7 @@ TEST_CASE("Child: SIGKILL kills a process group that ignores SIGTERM") {
     child.signal(SIGKILL);
     const ExitResult end = ended(child);
     CHECK(end.status == 128 + SIGKILL);
-    CHECK(end.output.find("\nasked\n") != Bytes::npos);
+    CHECK(end.output.contains("\nasked\n"));
     wait_until_gone(std::stoi(end.output));
 }
 

@@ -27,8 +27,8 @@ ImportResult import_json(const std::string& json) {
 }
 
 bool mentions(const std::vector<std::string>& messages, const std::string& phrase) {
-    return std::ranges::any_of(
-        messages, [&](const std::string& each) { return each.find(phrase) != std::string::npos; });
+    return std::ranges::any_of(messages,
+                               [&](const std::string& each) { return each.contains(phrase); });
 }
 
 }  // namespace

@@ -75,7 +75,7 @@ TEST_CASE("Definition: an error names the key or the feature") {
     const auto spec = web_with(keys);
     REQUIRE_FALSE(spec);
     CAPTURE(spec.error().text);
-    CHECK(spec.error().text.find(phrase) != std::string::npos);
+    CHECK(spec.error().text.contains(phrase));
 }
 
 TEST_CASE("Definition: a check's host may be in brackets, whatever its kind") {

@@ -128,8 +128,8 @@ TEST_CASE("Ring difference: the rendezvous estimate matches a sample of keys") {
     for (const NamedMoves* each : std::vector<const NamedMoves*>{&counted, &moves}) {
         for (const auto& [pair, share] : *each) {
             CAPTURE(pair);
-            const std::uint64_t a = counted.count(pair) > 0 ? counted.at(pair) : 0;
-            const std::uint64_t b = moves.count(pair) > 0 ? moves.at(pair) : 0;
+            const std::uint64_t a = counted.contains(pair) ? counted.at(pair) : 0;
+            const std::uint64_t b = moves.contains(pair) ? moves.at(pair) : 0;
             CHECK((a > b ? a - b : b - a) < circle_size / 50);
         }
     }

@@ -32,7 +32,7 @@ public:
     std::vector<Bytes> walk(const Bytes& key) const {
         std::vector<Bytes> names;
         const auto meet = [&names](const Bytes& name) {
-            if (std::ranges::find(names, name) == names.end())
+            if (!std::ranges::contains(names, name))
                 names.push_back(name);
         };
         if (function_.algorithm == Algorithm::Rendezvous) {

@@ -65,7 +65,7 @@ TEST_CASE("Picker: round robin follows the weights, and interleaves") {
     for (int round = 0; round < 3; ++round) {
         const std::string members = picks(picker, {}, 7);
         CHECK(sorted(members) == "aaaaabc");
-        CHECK(members.find("aaa") == std::string::npos);
+        CHECK(!members.contains("aaa"));
     }
     CHECK(sorted(picks(picker, {.count = 9})) == "abc");
     CHECK(picker.pick({.service = "db"}).instances.empty());

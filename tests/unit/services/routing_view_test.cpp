@@ -239,7 +239,7 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: an instance that was down is never
         set_status("b", event == "left" ? Status::Left : Status::Failed);
     member("b").held_out = event == "held out";
     run_for(5s);
-    CHECK(healthy().find("db") == std::string::npos);
+    CHECK(!healthy().contains("db"));
 }
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: an untested instance is only a reserve") {

@@ -53,7 +53,7 @@ TEST_CASE("DataDir: the lock is released when its holder dies") {
     CHECK(answer == 'y');
     const Result<DataDir> refused = DataDir::lock(directory.path);
     REQUIRE_FALSE(refused);
-    CHECK(refused.error().text.find("pid " + std::to_string(child) + ";") != std::string::npos);
+    CHECK(refused.error().text.contains("pid " + std::to_string(child) + ";"));
     kill(child, SIGKILL);
     REQUIRE(waitpid(child, nullptr, 0) == child);
     CHECK(DataDir::lock(directory.path));
@@ -69,7 +69,7 @@ TEST_CASE("DataDir: the lock file's content only affects the error message") {
     std::ofstream(directory.file("lock")) << "\x1b[31m";
     const Result<DataDir> second = DataDir::lock(directory.path);
     REQUIRE_FALSE(second);
-    CHECK(second.error().text.find('\x1b') == std::string::npos);
+    CHECK(!second.error().text.contains('\x1b'));
 }
 
 TEST_CASE("DataDir: the error for a missing directory has its path and a hint") {

@@ -131,7 +131,7 @@ TEST_CASE("ElectionFile: two corrupt slots are reported and reset the voter") {
     damage(directory, slot_size + 50, 1);
     const auto again = open_election_file(directory);
     CHECK_FALSE(again.found.slot);
-    CHECK(again.found.problem.find("new voter id") != std::string::npos);
+    CHECK(again.found.problem.contains("new voter id"));
     CHECK_FALSE(again.failure);
 }
 
@@ -140,7 +140,7 @@ TEST_CASE("ElectionFile: ignores state that belongs to another node") {
     REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory, "n2");
     CHECK_FALSE(again.found.slot);
-    CHECK(again.found.problem.find("belongs to node \"n1\"") != std::string::npos);
+    CHECK(again.found.problem.contains("belongs to node \"n1\""));
 }
 
 // Simulates a crash at several offsets within the two slot writes. Later bytes keep their old

@@ -276,7 +276,7 @@ TEST_CASE("StateDb: sets aside, reports and replaces a corrupt file") {
     CHECK_FALSE(opened.failure);
     REQUIRE(opened.warnings.size() == 1);
     CHECK(opened.warnings[0].find(path + " is damaged (") == 0);
-    CHECK(opened.warnings[0].find("moved to " + path + ".damaged-") != std::string::npos);
+    CHECK(opened.warnings[0].contains("moved to " + path + ".damaged-"));
     CHECK(directory.count("state.db.damaged-") >= 1);
     // The new file works, and is not set aside again.
     save(*opened.db, everything());

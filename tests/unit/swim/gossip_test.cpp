@@ -181,7 +181,7 @@ TEST_CASE("Gossip: dead members receive gossip for a while, but members that lef
             to.insert(one.to);
     }
     CHECK(to.count(endpoint(2)) == 1);
-    CHECK(to.count(endpoint(3)) == 0);
+    CHECK(!to.contains(endpoint(3)));
     s.pass(20s);
     s.sent();
     s.alive(4, 100);

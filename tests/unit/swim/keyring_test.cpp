@@ -67,7 +67,7 @@ TEST_CASE("Key: invalid text is rejected and not quoted in the error") {
     CAPTURE(text);
     const Result<Key> made = Key::from_base64(text);
     REQUIRE_FALSE(made);
-    CHECK((text.size() < 4 || made.error().text.find(text.substr(0, 4)) == std::string::npos));
+    CHECK((text.size() < 4 || !made.error().text.contains(text.substr(0, 4))));
 }
 
 TEST_CASE("Keyring: the first key is the primary, and installing a duplicate has no effect") {

@@ -296,8 +296,7 @@ TEST_CASE("Membership: one member with incompatible versions aborts the whole me
     s.swim().receive_stream(s.now, {1, true}, endpoint(8), remote, s.out);
     CHECK(s.member(8) == nullptr);
     REQUIRE(s.out.rejected_states.size() == 1);
-    CHECK(s.out.rejected_states[0].error.find("is outside the range that all members support") !=
-          std::string::npos);
+    CHECK(s.out.rejected_states[0].error.contains("is outside the range that all members support"));
     CHECK(s.out.user_states.empty());
     // The peer still gets a normal reply, with no error.
     CHECK(s.out.replies.size() == 1);
@@ -326,7 +325,8 @@ TEST_CASE("Membership: the final leave message is sent to every live peer") {
     }
     CHECK(told.size() == 198);  // excludes this node and the dead member
     CHECK(whom.size() == 198);
-    CHECK(whom.count(endpoint(1)) + whom.count(endpoint(3)) == 0);
+    CHECK_FALSE(whom.contains(endpoint(1)));
+    CHECK_FALSE(whom.contains(endpoint(3)));
 }
 
 TEST_CASE("Membership: after leaving, acks pings but refutes nothing") {

@@ -106,7 +106,7 @@ TEST_CASE("ProbeSchedule: incremental updates give the same slots as a fresh sch
     std::set<unsigned> live{1, 2};
     for (int change = 0; change < 400; ++change) {
         const auto id = static_cast<unsigned>(2 + agent.random.below(30));
-        const bool comes = live.count(id) == 0;
+        const bool comes = !live.contains(id);
         agent.now += 10s;  // makes both schedules restart
         agent.sees(id, comes ? State::Alive : State::Dead);
         comes ? (void)live.insert(id) : (void)live.erase(id);

@@ -109,7 +109,7 @@ TEST_CASE("PushPull: a join that reaches only this node fails") {
     const StreamId silent = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     s.swim().receive_stream(s.now, silent, endpoint(2), PushPullMessage{}, s.out);
     REQUIRE(s.out.push_pulls.size() == 2);
-    CHECK(s.out.push_pulls[1].error.find("has not announced itself yet") != std::string::npos);
+    CHECK(s.out.push_pulls[1].error.contains("has not announced itself yet"));
 }
 
 TEST_CASE("PushPull: a join tells its own reply from that of a moving peer that lists only it") {

@@ -113,7 +113,7 @@ TEST_CASE("Seal: a sealed packet hides its plaintext and opens with the same key
     const Bytes datagram = sealed(one, packet);
     CHECK(datagram.size() == size + one.packet_overhead());
     CHECK(opened(two, datagram) == "[" + packet + "]");
-    CHECK((size < 15 || datagram.find("ppp") == Bytes::npos));
+    CHECK((size < 15 || !datagram.contains("ppp")));
 }
 
 TEST_CASE("Seal: packet_overhead covers the label and encryption") {

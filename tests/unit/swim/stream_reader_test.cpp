@@ -61,7 +61,7 @@ TEST_CASE("StreamReader: reads chunks of any size, with and without a label and 
     const From side = GENERATE(From::Dialer, From::Listener);
     Seal seal = seal_with(keys, label);
     const Bytes bytes = written(seal, side, ping());
-    CHECK((bytes.find(ping()) == Bytes::npos) == !keys.empty());
+    CHECK((!bytes.contains(ping())) == !keys.empty());
     for (std::size_t piece = 1; piece <= bytes.size(); ++piece)
         CHECK(read(seal, side, bytes, piece) == "ping 7");
     for (std::size_t size = 0; size < bytes.size(); ++size)

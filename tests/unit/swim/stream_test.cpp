@@ -240,7 +240,7 @@ TEST_CASE("StreamDecoder: survives the corruption of any single byte") {
                 bytes[i] = static_cast<char>(wrong);
                 const std::string whole = outcome(bytes);
                 CHECK(outcome(bytes, 5) == whole);
-                refused += whole.find(':') == std::string::npos ? 0U : 1U;
+                refused += !whole.contains(':') ? 0U : 1U;
             }
         }
     }

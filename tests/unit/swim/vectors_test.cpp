@@ -122,7 +122,7 @@ bool is_version_0(const json& means) {
 
 bool has_layer(const json& means, const char* layer) {
     const json& layers = means.at("layers");
-    return std::ranges::find(layers, layer) != layers.end();
+    return std::ranges::contains(layers, layer);
 }
 
 // Returns a packet's messages, with each compressed part replaced by its contents.
@@ -396,7 +396,7 @@ TEST_CASE("memberlist vectors: the same msgpack encodings are accepted and rejec
     for (const Case& vector : cases("msgpack")) {
         INFO(vector.name);
         const json& by = vector.means.at("accepted_by");
-        const bool accepted = std::ranges::find(by, "HEAD") != by.end();
+        const bool accepted = std::ranges::contains(by, "HEAD");
         checks.at(vector.means.at("struct"))(vector, accepted);
         refused += accepted ? 0U : 1U;
     }

@@ -1,10 +1,10 @@
 #include "agent/core/cluster/queries/query_filters.h"
 
+#include <algorithm>
 #include <string>
 
 #include "agent/core/cluster/wire/query_messages.h"
 #include "agent/platform/format/regex.h"
-#include "swim/base/lookup.h"
 
 namespace muster::cluster {
 
@@ -61,7 +61,7 @@ Result<bool> filters_match(const std::vector<BytesView>& filters, BytesView name
         const Filter filter = decode_filter(bytes);
         if (filter.node) {
             const auto& names = filter.node->names;
-            if (!is_in(name, names))
+            if (!std::ranges::contains(names, name))
                 return false;
             continue;
         }

@@ -54,7 +54,7 @@ void Trace::send(TimePoint now) {
 
 void Trace::add_response(TimePoint now, BytesView from, BytesView payload) {
     const Result<TraceResponse> response = decode_trace(payload);
-    if (!response || from == origin_ || hops_.find(from) != hops_.end())
+    if (!response || from == origin_ || hops_.contains(from))
         return;
     if (const auto awaited = silent_.find(from); awaited != silent_.end())
         silent_.erase(awaited);

@@ -69,7 +69,7 @@ public:
     std::vector<Bytes> take_evicted() { return std::exchange(evicted_, {}); }
 
     std::size_t size() const { return entries_.size(); }
-    bool contains(BytesView name) const { return entries_.find(name) != entries_.end(); }
+    bool contains(BytesView name) const { return entries_.contains(name); }
     // Returns the largest number of listed members that failed within any 24 hours. This
     // distinguishes a partition, which loses many members at once, from the gradual replacement of
     // hosts.

@@ -111,7 +111,7 @@ std::vector<ServiceTag> service_tags(const Tags& tags) {
 }
 
 bool may_have_service_tags(BytesView meta) {
-    return meta.find(service_tag_prefix) != BytesView::npos;
+    return meta.contains(service_tag_prefix);
 }
 
 bool offers_service(const Tags& tags, BytesView service) {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "agent/core/cluster/lamport.h"
-#include "swim/base/lookup.h"
 
 namespace muster::cluster {
 
@@ -43,7 +42,8 @@ public:
         if (slot.items.empty() || slot.ltime != ltime) {
             slot.ltime = ltime;
             clear_slot(slot);
-        } else if (slot.items.size() >= max_items_per_slot || is_in(item, slot.items)) {
+        } else if (slot.items.size() >= max_items_per_slot ||
+                   std::ranges::contains(slot.items, item)) {
             return Verdict::Duplicate;
         }
         const std::size_t weight = Weight()(item);

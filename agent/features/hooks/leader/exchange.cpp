@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "swim/base/lookup.h"
-
 namespace muster::hooks {
 
 Duration Exchange::timeout_for(const Line& line) {
@@ -14,7 +12,8 @@ Duration Exchange::timeout_for(const Line& line) {
 void Exchange::set_line(const Line& line) {
     leader_ = line.leader;
     timeout_ = timeout_for(line);
-    std::erase_if(peers_, [&](const auto& each) { return !is_in(each.first, line.peers); });
+    std::erase_if(peers_,
+                  [&](const auto& each) { return !std::ranges::contains(line.peers, each.first); });
     for (const Bytes& name : line.peers)
         peers_.try_emplace(name);
 }

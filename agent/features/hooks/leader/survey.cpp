@@ -1,8 +1,7 @@
 #include "agent/features/hooks/leader/survey.h"
 
+#include <algorithm>
 #include <utility>
-
-#include "swim/base/lookup.h"
 
 namespace muster::hooks {
 
@@ -11,7 +10,8 @@ std::vector<Question> Survey::tick(TimePoint now, const Line& line) {
     std::vector<Bytes> hosts = line.peers;
     if (!line.includes_self && !hosts.empty())
         hosts = {line.leader.empty() ? hosts.front() : line.leader};
-    std::erase_if(peers_, [&](const auto& each) { return !is_in(each.first, hosts); });
+    std::erase_if(peers_,
+                  [&](const auto& each) { return !std::ranges::contains(hosts, each.first); });
     const bool has_new_leader = std::exchange(leader_, line.leader) != line.leader;
 
     is_in_line_ = line.includes_self;

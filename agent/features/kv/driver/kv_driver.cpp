@@ -9,7 +9,6 @@
 #include "agent/features/data/fetcher.h"
 #include "agent/features/data/tag.h"
 #include "agent/features/kv/messages.h"
-#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -321,7 +320,7 @@ bool KvDriver::stream_failed(TimePoint now, swim::StreamId id, const Error& erro
 }
 
 void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) {
-    if (move_detector_ && is_in(core_.name, effects.readmitted_hosts))
+    if (move_detector_ && std::ranges::contains(effects.readmitted_hosts, core_.name))
         move_detector_->note_readmission();
     if (first_peer_state_)
         check_for_move(effects);

@@ -85,7 +85,7 @@ std::optional<HostAndPort> split_address(const std::string& address) {
     std::string host = address.substr(0, colon);
     if (host.size() >= 2 && host.front() == '[' && host.back() == ']')
         host = host.substr(1, host.size() - 2);
-    else if (host.find(':') != std::string::npos)
+    else if (host.contains(':'))
         return std::nullopt;
     return HostAndPort{host.empty() ? "127.0.0.1" : host, address.substr(colon + 1)};
 }

@@ -1,8 +1,9 @@
 #include "agent/frontends/api/protocol/local_services.h"
 
+#include <algorithm>
+
 #include "agent/features/services/description.h"
 #include "agent/frontends/api/protocol/ring.h"
-#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -58,7 +59,7 @@ Result<void> ServiceTagsRequest::validate() const {
     if (std::max(add.size(), remove.size()) > services::max_instance_tags)
         return Error{"at most 128 tags can be added or removed"};
     for (const Bytes& tag : add)
-        if (is_in(tag, remove))
+        if (std::ranges::contains(remove, tag))
             return Error{"the tag '" + format::printable(tag) + "' is both added and removed"};
     return check_instance_name(name, id);
 }

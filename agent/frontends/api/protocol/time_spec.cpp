@@ -33,7 +33,7 @@ public:
         return all;
     }
     bool one_of(std::string_view any) {
-        if (rest_.empty() || any.find(rest_.front()) == std::string_view::npos)
+        if (rest_.empty() || !any.contains(rest_.front()))
             return false;
         last_char_ = rest_.front();
         rest_.remove_prefix(1);

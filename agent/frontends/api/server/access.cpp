@@ -1,6 +1,6 @@
 #include "agent/frontends/api/server/access.h"
 
-#include "swim/base/lookup.h"
+#include <algorithm>
 
 namespace muster::api {
 
@@ -8,7 +8,7 @@ Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers) {
     Access access;
     access.uid = peer;
     access.json = true;
-    access.may_change = peer == 0 || peer == owner || is_in(peer, writers);
+    access.may_change = peer == 0 || peer == owner || std::ranges::contains(writers, peer);
     if (!access.may_change) {
         std::string allowed =
             owner == 0 ? "only root, which runs musterd,"

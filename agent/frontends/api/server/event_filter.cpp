@@ -1,8 +1,7 @@
 #include "agent/frontends/api/server/event_filter.h"
 
+#include <algorithm>
 #include <utility>
-
-#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -30,7 +29,7 @@ void EventFilter::Names::add(std::string_view name) {
 }
 
 bool EventFilter::Names::contains(BytesView name) const {
-    return all || is_in(name, listed);
+    return all || std::ranges::contains(listed, name);
 }
 
 bool EventFilter::add(std::string_view filter, bool extended) {

@@ -8,7 +8,6 @@
 #include "agent/platform/format/suggest.h"
 #include "swim/base/ascii.h"
 #include "swim/base/lists.h"
-#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -49,7 +48,7 @@ std::string ignored_fields_warning(const Value::Map& request, const Route& route
         std::string_view key = field.key;
         if (key.ends_with(suffix))
             key.remove_suffix(suffix.size());
-        if (is_in(key, known) || warnings.size() == max_named)
+        if (std::ranges::contains(known, key) || warnings.size() == max_named)
             continue;
         const std::string closest = format::closest_match(field.key, {known.begin(), known.end()});
         warnings.push_back("the unknown field '" + field.key.substr(0, max_quoted) +
@@ -428,7 +427,7 @@ void RpcSession::answer(const Error& error, const SharedBytes& body) {
     const bool has_body = route_->command->has_reply_body(extended());
     std::string header = encode_header(header_.seq, error, has_body);
     // A reply's own Warning takes precedence, because a key must not appear twice.
-    if (!warning_.empty() && !(body && body->find(R"(,"Warning":)") != Bytes::npos)) {
+    if (!warning_.empty() && !(body && body->contains(R"(,"Warning":)"))) {
         std::string field = R"(,"Warning":)";
         format::append_json_string(std::exchange(warning_, {}), field);
         header.insert(has_body ? header.size() : header.rfind('}'), field);
