@@ -48,11 +48,10 @@ void RecentBroadcasts::add_update(BytesView subject, BytesView message) {
         return;
     const std::uint64_t hash = xxh3_64(subject);
     // Only the newest entry of a subject can still have its message.
-    const auto earlier = std::find_if(stored_.rbegin(), stored_.rend(),
-                                      [&](const Stored& entry) { return entry.subject == hash; });
-    if (earlier != stored_.rend()) {
-        stored_bytes_ -= earlier->message.size();
-        Bytes().swap(earlier->message);
+    const auto earlier = std::ranges::find_last(stored_, hash, &Stored::subject);
+    if (!earlier.empty()) {
+        stored_bytes_ -= earlier.front().message.size();
+        Bytes().swap(earlier.front().message);
     }
     if (!is_alive_or_leave(message))
         return;
@@ -126,14 +125,12 @@ BytesView RecentBroadcasts::offer(TimePoint now) {
 }
 
 bool RecentBroadcasts::knows(MessageId id) const {
-    return std::any_of(known_.rbegin(), known_.rend(),
-                       [&](const Known& entry) { return entry.id == id; });
+    return !std::ranges::find_last(known_, id, &Known::id).empty();
 }
 
 std::optional<BytesView> RecentBroadcasts::find(MessageId id) const {
-    const auto found = std::find_if(stored_.rbegin(), stored_.rend(),
-                                    [&](const Stored& entry) { return entry.id == id; });
-    return found != stored_.rend() ? std::optional<BytesView>(found->message) : std::nullopt;
+    const auto found = std::ranges::find_last(stored_, id, &Stored::id);
+    return !found.empty() ? std::optional<BytesView>(found.front().message) : std::nullopt;
 }
 
 void RecentBroadcasts::check() const {

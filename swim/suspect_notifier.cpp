@@ -91,7 +91,7 @@ void SuspectNotifier::tick(TimePoint now, Output& out) {
     }
     const std::size_t count = std::min(window_budget_, waiting_.size());
     const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(count);
-    std::partial_sort(waiting_.begin(), end, waiting_.end(), [](const Member* a, const Member* b) {
+    std::ranges::partial_sort(waiting_, end, [](const Member* a, const Member* b) {
         return a->suspicion->notify_at < b->suspicion->notify_at;
     });
     std::for_each(waiting_.begin(), end, [&](const Member* member) { notify(now, *member, out); });

@@ -41,7 +41,7 @@ public:
     void push(Event event) {
         event.sequence = ++sequence_;
         heap_.push_back(event);
-        std::push_heap(heap_.begin(), heap_.end(), later);
+        std::ranges::push_heap(heap_, later);
     }
 
     bool empty() const { return heap_.empty(); }
@@ -53,7 +53,7 @@ public:
     // REQUIRES: !empty()
     Event pop() {
         MUSTER_ASSERT(!heap_.empty());
-        std::pop_heap(heap_.begin(), heap_.end(), later);
+        std::ranges::pop_heap(heap_, later);
         const Event event = heap_.back();
         heap_.pop_back();
         return event;

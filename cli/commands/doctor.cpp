@@ -264,9 +264,8 @@ void add_absent_hosts(const std::vector<api::AbsentHost>& reports, ClusterFindin
     for (auto& [name, host] : latest) {
         if (host.status.empty() && has_missed_cluster_start(name, reports))
             host.status = "failed";
-        const auto position = std::ranges::lower_bound(
-            all.members, name,
-            [](const MemberFindings& each, const Bytes& wanted) { return each.member < wanted; });
+        const auto position =
+            std::ranges::lower_bound(all.members, name, {}, &MemberFindings::member);
         const bool was_asked = position != all.members.end() && position->member == name;
         if (was_asked && position->answered)
             continue;

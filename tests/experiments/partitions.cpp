@@ -39,7 +39,7 @@ constexpr Split splits[] = {
 
 sim::Hosts range(HostId first, HostId end) {
     sim::Hosts hosts(end - first);
-    std::iota(hosts.begin(), hosts.end(), first);
+    std::ranges::iota(hosts, first);
     return hosts;
 }
 

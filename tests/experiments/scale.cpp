@@ -52,7 +52,7 @@ public:
     void go_on(std::uint64_t seed) {
         const sim::Hosts quarter = draw(world_, world_.size() / 4, seed);
         sim::Hosts all(world_.size());
-        std::iota(all.begin(), all.end(), 0);
+        std::ranges::iota(all, 0);
         churn(seed);
         measure("churn");
         each(quarter, &Course::kill);

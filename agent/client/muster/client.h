@@ -95,6 +95,7 @@ struct Instance {
 
     // Returns "10.0.0.1:8080" or "[fd00::1]:8080".
     std::string endpoint() const {
+        // NOLINTNEXTLINE(readability-container-contains): this header needs only C++17
         const bool is_ipv6 = address.find(':') != std::string::npos;
         return (is_ipv6 ? "[" + address + "]" : address) + ":" + std::to_string(port);
     }

@@ -109,7 +109,7 @@ TimePoint LeaderLease::end_for_set(const std::vector<Voter>& set, const Record& 
             ends.push_back(known == nullptr ? TimePoint::min() : end(known->sent, known->lease_ms));
     }
     const auto quorum_end = ends.begin() + static_cast<std::ptrdiff_t>(set.size() / 2);
-    std::nth_element(ends.begin(), quorum_end, ends.end(), std::greater<>());
+    std::ranges::nth_element(ends, quorum_end, std::greater<>());
     return *quorum_end;
 }
 

@@ -25,8 +25,9 @@ void PendingResponses::add(TimePoint now, const cluster::IncomingQuery& query,
 }
 
 std::vector<PendingResponses::Entry> PendingResponses::take_due(TimePoint now) {
-    const auto due = std::stable_partition(waiting_.begin(), waiting_.end(),
-                                           [now](const Entry& each) { return each.at > now; });
+    const auto due = std::ranges::stable_partition(waiting_, [now](const Entry& each) {
+                         return each.at > now;
+                     }).begin();
     std::vector<Entry> taken(std::make_move_iterator(due), std::make_move_iterator(waiting_.end()));
     waiting_.erase(due, waiting_.end());
     std::ranges::stable_sort(taken, {}, &Entry::at);

@@ -103,7 +103,7 @@ std::optional<TimePoint> MissingMembers::acked_since(std::size_t peers) const {
     if (peers == 0 || times.size() < peers)
         return std::nullopt;
     const auto oldest = times.begin() + static_cast<std::ptrdiff_t>(peers - 1);
-    std::nth_element(times.begin(), oldest, times.end(), std::greater<>());
+    std::ranges::nth_element(times, oldest, std::greater<>());
     return *oldest;
 }
 

@@ -84,9 +84,7 @@ MemberSet::MemberSet(Placement placement, std::vector<Member> members)
 }
 
 std::uint32_t MemberSet::find(BytesView name) const {
-    const auto at = std::ranges::lower_bound(
-        members_, name,
-        [](const Member& member, BytesView target) { return member.name < target; });
+    const auto at = std::ranges::lower_bound(members_, name, {}, &Member::name);
     return at != members_.end() && at->name == name
                ? static_cast<std::uint32_t>(at - members_.begin())
                : no_rank;

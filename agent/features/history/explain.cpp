@@ -401,11 +401,10 @@ private:
     }
 
     bool is_drained() const {
-        const auto last = std::find_if(changes_.rbegin(), changes_.rend(), [](const Change& each) {
-            return is_member_event(each.kind);
-        });
-        return live_.state == MemberState::Alive && !live_.leaving && last != changes_.rend() &&
-               cluster::is_drained(cluster::decode_tags(last->tags));
+        const auto last = std::ranges::find_last_if(
+            changes_, [](const Change& each) { return is_member_event(each.kind); });
+        return live_.state == MemberState::Alive && !live_.leaving && !last.empty() &&
+               cluster::is_drained(cluster::decode_tags(last.front().tags));
     }
 
     bool has_departed() const {

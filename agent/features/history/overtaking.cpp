@@ -95,8 +95,7 @@ std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector
             kept.pop_back();
     }
     std::vector<std::uint64_t> seqs(kept.size());
-    std::transform(kept.rbegin(), kept.rend(), seqs.begin(),
-                   [](const Change* each) { return each->seq; });
+    std::ranges::transform(kept, seqs.rbegin(), &Change::seq);
     return seqs;
 }
 

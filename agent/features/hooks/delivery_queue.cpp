@@ -195,8 +195,7 @@ void DeliveryQueue::flush_batch(TimePoint now, std::vector<std::uint64_t>& skipp
                 group.merged[item.name].push_back(item);
         }
         std::ranges::sort(group.subjects);
-        group.subjects.erase(std::unique(group.subjects.begin(), group.subjects.end()),
-                             group.subjects.end());
+        group.subjects.erase(std::ranges::unique(group.subjects).begin(), group.subjects.end());
         enqueue(std::move(group));
     }
 }

@@ -67,7 +67,7 @@ void MirrorFeed::on_ack(TimePoint now, const MirrorAck& ack) {
     std::vector<ChangeNumber> numbers{table_.last_change()};
     for (const Follower& each : followers_)
         numbers.push_back(each.progress.acknowledged);
-    std::sort(numbers.rbegin(), numbers.rend());
+    std::ranges::sort(numbers, std::greater());
     mirrored_ = std::max(mirrored_, numbers[numbers.size() / 2]);
     if (numbers[numbers.size() / 2] != 0) {
         failed_epochs_ = 0;

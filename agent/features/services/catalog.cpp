@@ -151,11 +151,8 @@ void Catalog::collect_all(std::uint32_t index, BytesView service, Scope scope,
     if (scope == Scope::All && members_[index].host.published)
         collect(index, service, /*extra=*/true, out);
     // A stale section may still have a slot for an instance that has a tag. The tag wins.
-    std::inplace_merge(out.begin(), out.begin() + tagged, out.end(),
-                       [](const Found& a, const Found& b) { return a.name < b.name; });
-    out.erase(std::unique(out.begin(), out.end(),
-                          [](const Found& a, const Found& b) { return a.name == b.name; }),
-              out.end());
+    std::ranges::inplace_merge(out, out.begin() + tagged, {}, &Found::name);
+    out.erase(std::ranges::unique(out, {}, &Found::name).begin(), out.end());
 }
 
 std::vector<Catalog::Ref> Catalog::candidates(BytesView service, Scope scope) const {
@@ -192,12 +189,12 @@ void Catalog::apply_tiers(std::vector<Ref>& refs) const {
 }
 
 bool Catalog::has_unique_tag(Ref ref, std::span<const Ref> all) const {
-    const auto peers = std::equal_range(all.begin(), all.end(), ref,
-                                        [](Ref a, Ref b) { return a.service < b.service; });
+    const auto peers =
+        std::ranges::equal_range(all, ref, [](Ref a, Ref b) { return a.service < b.service; });
     const Description own = instance(ref).description.value_or(Description());
     return std::ranges::any_of(own.tags, [&](const Bytes& tag) {
         const Filter filter{.instance_tags = {tag}};
-        return std::none_of(peers.first, peers.second, [&](Ref other) {
+        return std::ranges::none_of(peers, [&](Ref other) {
             return other.healthy() && match(other, filter) == Match::Yes;
         });
     });

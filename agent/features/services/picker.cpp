@@ -138,7 +138,7 @@ Picked Picker::pick_by_score(Pool& pool, const Pick& request) {
     }
     const auto last =
         eligible.begin() + static_cast<std::ptrdiff_t>(std::min(request.count, eligible.size()));
-    std::partial_sort(eligible.begin(), last, eligible.end(), [](const Scored& a, const Scored& b) {
+    std::ranges::partial_sort(eligible, last, [](const Scored& a, const Scored& b) {
         return std::pair(a.score, a.candidate->tie_break) >
                std::pair(b.score, b.candidate->tie_break);
     });

@@ -62,10 +62,8 @@ Result<void> check_has_value(const std::vector<std::string>& arguments, const st
         return Error{option + "= has no value (check for an empty shell variable)"};
     for (const std::string& value : values) {
         const std::array<std::string, 2> pair{option, value};
-        if (!value.starts_with("--") || std::search(arguments.begin(), arguments.end(),
-                                                    pair.begin(), pair.end()) == arguments.end()) {
+        if (!value.starts_with("--") || !std::ranges::contains_subrange(arguments, pair))
             continue;
-        }
         return Error{
             fmt::format("{0} has no value before {1} (to use that as the value, write {0}={1})",
                         option, value)};

@@ -23,11 +23,10 @@ std::map<Bytes, unsigned> RecentChanges::failures(std::int64_t since_ns) const {
 }
 
 const history::ChangeRecord* RecentChanges::suspicion(BytesView member) const {
-    const auto last =
-        std::find_if(changes_.rbegin(), changes_.rend(), [&](const history::ChangeRecord& change) {
-            return history::is_member_event(change) && change.subject == member;
-        });
-    return last != changes_.rend() && last->event == "member-suspect" ? &*last : nullptr;
+    const auto last = std::ranges::find_last_if(changes_, [&](const history::ChangeRecord& change) {
+        return history::is_member_event(change) && change.subject == member;
+    });
+    return !last.empty() && last.front().event == "member-suspect" ? &last.front() : nullptr;
 }
 
 Bytes Model::node() const {

@@ -23,7 +23,7 @@ Invariants::Invariants(World& world) : world_(world) {
 
 void Invariants::complain(const char* number, const std::string& what) {
     const auto said = std::ranges::any_of(
-        broken_, [&](const std::string& each) { return each.rfind(number, 0) == 0; });
+        broken_, [&](const std::string& each) { return each.starts_with(number); });
     if (!said) {
         const auto us = std::chrono::duration_cast<std::chrono::microseconds>(world_.now()).count();
         broken_.push_back(std::string(number) + " at " + std::to_string(us) + " us: " + what);

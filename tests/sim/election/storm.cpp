@@ -27,7 +27,7 @@ std::vector<std::uint64_t> seeds(unsigned ordinarily) {
     if (const auto seed = environment("MUSTER_SIM_SEED"))
         return {*seed};
     std::vector<std::uint64_t> all(environment("MUSTER_SIM_SEEDS").value_or(ordinarily));
-    std::iota(all.begin(), all.end(), std::uint64_t{1});
+    std::ranges::iota(all, std::uint64_t{1});
     return all;
 }
 
@@ -81,6 +81,7 @@ Storm::Storm(StormOptions options)
     if (options_.wipes)
         choices_.push_back({3, &Storm::wipe});
     std::vector<HostId> members;
+    members.reserve(options_.voters);
     for (std::size_t i = 0; i < options_.voters; ++i)
         members.push_back(world_.add_host());
     world_.bootstrap(members, static_cast<std::uint8_t>(options_.voters));
@@ -241,6 +242,7 @@ void Storm::pause_or_resume() {
 
 void Storm::split() {
     std::vector<bool> sides;
+    sides.reserve(world_.hosts().size());
     for (std::size_t i = 0; i < world_.hosts().size(); ++i)
         sides.push_back(random_.chance(0.5));
     for (HostId from = 0; from < sides.size(); ++from) {

@@ -94,14 +94,13 @@ void Receiver::on_call(HostId host, const std::string& hook, const history::Chan
                (is_user_event || earlier.start >= last_outage_[subject]) &&
                could_know(earlier, host, change);
     };
-    const auto same = std::find_if(all.rbegin(), all.rend(), [&](const Call& earlier) {
-        return earlier.change.kind == change.kind;
-    });
+    const auto same = std::ranges::find_last_if(
+        all, [&](const Call& earlier) { return earlier.change.kind == change.kind; });
     // A join must come again if a leave or failure was still running after the last one began.
     const auto undoes_join = [&](const Call& other) {
-        return other.change.kind != Kind::MemberJoin && other.end > same->start;
+        return other.change.kind != Kind::MemberJoin && other.end > same.front().start;
     };
-    if (change.kind != Kind::Ring && same != all.rend() && is_repeated(*same) &&
+    if (change.kind != Kind::Ring && !same.empty() && is_repeated(same.front()) &&
         (change.kind != Kind::MemberJoin || std::ranges::none_of(all, undoes_join)) &&
         replayed_.erase(subject) == 0) {
         add_fault("repeated", text + " on " + sim_.name(host));

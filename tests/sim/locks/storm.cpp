@@ -229,7 +229,7 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
     }
     const std::uint64_t more_counts[] = {disks.single_losses(), wipes_all ? 1U : 0U,
                                          checker.reported_losses(), wanted_ms, used_ms};
-    std::copy_backward(std::begin(more_counts), std::end(more_counts), report.lock_counts.end());
+    std::ranges::copy_backward(more_counts, report.lock_counts.end());
     report.agreement = world.now() - calm_since;
     report.broken = checker.broken();
     report.steps = world.steps();

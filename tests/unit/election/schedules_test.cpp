@@ -237,11 +237,11 @@ TEST_CASE("Election: a record of an older term is never committed by counting re
     const Term third = fixture.at("A").lease_term();
     // A sends a record of its own term, and only that record can be committed.
     CHECK(fixture.at("A").state().key() == Key{third, 3});
-    const auto last =
-        std::find_if(fixture.withheld.rbegin(), fixture.withheld.rend(),
-                     [](const SentMessage& mail) { return mail.from == "A" && mail.to == "B"; });
-    REQUIRE(last != fixture.withheld.rend());
-    fixture.deliver(SentMessage(*last));
+    const auto last = std::ranges::find_last_if(fixture.withheld, [](const SentMessage& mail) {
+        return mail.from == "A" && mail.to == "B";
+    });
+    REQUIRE(!last.empty());
+    fixture.deliver(SentMessage(last.front()));
     CHECK(committed(fixture, "A").term == third);
     // A dies; C's record of term 3 is behind B's, and C is not elected with it.
     fixture.crash("A");
@@ -276,8 +276,10 @@ TEST_CASE("Election: a delayed vote request elects no candidate with an older re
         fixture.run({"C"}, 1ms);
     REQUIRE(fixture.term("C") == 4);
     REQUIRE(!fixture.withheld.empty());
-    const SentMessage late = *std::find_if(fixture.withheld.rbegin(), fixture.withheld.rend(),
-                                           [](const SentMessage& mail) { return mail.to == "B"; });
+    const SentMessage late =
+        std::ranges::find_last_if(fixture.withheld, [](const SentMessage& mail) {
+            return mail.to == "B";
+        }).front();
     REQUIRE(late.message().header.term == 4);
     fixture.stop_withholding();
     // A wins a lower term with B's vote, commits its record and crashes.

@@ -194,7 +194,7 @@ TEST_CASE("Scheduler: repeated failures open the breaker, which keeps the queue 
         pause = std::min<Duration>(2 * pause, 10min);
     }
     std::ranges::sort(tried);
-    CHECK(std::unique(tried.begin(), tried.end()) - tried.begin() == 8);
+    CHECK(std::ranges::unique(tried).begin() - tried.begin() == 8);
     CHECK(script.status("h").waiting == 8);
     (void)script.wait_until_breaker("h");
     const std::vector<std::string> last = script.tick();

@@ -139,7 +139,7 @@ std::uint64_t check_journal(const std::string& path) {
         }
         // Every delivery's change is still readable.
         std::ranges::sort(needed);
-        needed.erase(std::unique(needed.begin(), needed.end()), needed.end());
+        needed.erase(std::ranges::unique(needed).begin(), needed.end());
         CHECK(there(db->changes(needed)).size() == needed.size());
     }
     sqlite3* raw = nullptr;

@@ -195,7 +195,7 @@ TEST_CASE("Streams: keeps concurrent streams separate") {
         one.open(i, at_two, ping(i));
     REQUIRE(loop.run_until([&] { return one.callbacks.size() == 50; }));
     std::ranges::sort(one.callbacks);
-    CHECK(std::unique(one.callbacks.begin(), one.callbacks.end()) == one.callbacks.end());
+    CHECK(std::ranges::unique(one.callbacks).begin() == one.callbacks.end());
 }
 
 TEST_CASE("Streams: reassembles a fragmented request") {

@@ -1,5 +1,6 @@
 // Tests which joins are forwarded when many members join through one (docs/internals/detection.md,
 // "Join forwarding").
+#include <algorithm>
 #include <map>
 #include <numeric>
 
@@ -44,7 +45,7 @@ std::map<unsigned, Numbers> forwarded_joins(Script& s) {
 
 Numbers from_to(unsigned first, unsigned last) {
     Numbers all(last + 1 - first);
-    std::iota(all.begin(), all.end(), first);
+    std::ranges::iota(all, first);
     return all;
 }
 

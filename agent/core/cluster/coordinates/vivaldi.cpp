@@ -43,7 +43,7 @@ bool Vivaldi::observe(BytesView peer, const Coordinate& other, Duration round_tr
 // Adds a sample and returns the median of the peer's last three, or the larger if there are two.
 double Vivaldi::filter(Samples& samples, double seconds) {
     if (samples.count == filter_size) {
-        std::rotate(samples.seconds.begin(), samples.seconds.begin() + 1, samples.seconds.end());
+        std::ranges::rotate(samples.seconds, samples.seconds.begin() + 1);
         --samples.count;
     }
     samples.seconds[samples.count++] = seconds;

@@ -116,9 +116,8 @@ void sort_by_name(std::vector<PushPull::StatusTime>& times) {
 }  // namespace
 
 LamportTime status_ltime(const PushPull& state, BytesView name) {
-    const auto entry = std::ranges::lower_bound(
-        state.status_ltimes, name,
-        [](const PushPull::StatusTime& time, BytesView key) { return time.name < key; });
+    const auto entry =
+        std::ranges::lower_bound(state.status_ltimes, name, {}, &PushPull::StatusTime::name);
     return entry != state.status_ltimes.end() && entry->name == name ? entry->ltime : 0;
 }
 

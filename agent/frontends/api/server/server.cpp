@@ -40,8 +40,7 @@ constexpr Duration burst_time = std::chrono::seconds(1);
 bool is_among(const PeerCredentials& peer, const std::vector<uid_t>& users,
               const std::vector<gid_t>& groups) {
     return std::ranges::count(users, peer.uid) > 0 ||
-           std::find_first_of(groups.begin(), groups.end(), peer.groups.begin(),
-                              peer.groups.end()) != groups.end();
+           std::ranges::find_first_of(groups, peer.groups) != groups.end();
 }
 
 }  // namespace

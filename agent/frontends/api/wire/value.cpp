@@ -41,9 +41,9 @@ const Value* Value::find(std::string_view key) const {
     const Map* fields = map();
     if (fields == nullptr)
         return nullptr;
-    const auto last = std::find_if(fields->rbegin(), fields->rend(),
-                                   [&](const Field& field) { return field.key == key; });
-    return last != fields->rend() ? &last->value : nullptr;
+    const auto last =
+        std::ranges::find_last_if(*fields, [&](const Field& field) { return field.key == key; });
+    return !last.empty() ? &last.front().value : nullptr;
 }
 
 const char* Value::kind_name() const {
