@@ -1,5 +1,6 @@
 #include "cli/command_line.h"
 
+#include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
@@ -221,7 +222,7 @@ std::string unknown_command(const CommandTable& table, std::string_view parent,
 Usage usage_error(std::string_view command, const std::string& error) {
     const std::string path = command.empty() ? "" : " " + std::string(command);
     return {ExitStatus::Usage,
-            "muster: " + format::printable(error) + " (see muster" + path + " --help)\n"};
+            fmt::format("muster: {} (see muster{} --help)\n", format::printable(error), path)};
 }
 
 class Parser {
@@ -306,8 +307,9 @@ std::string Parser::unexpected(const Level& level, const std::string& argument) 
     if (std::ranges::any_of(table_.all(), is_child))
         return unknown_command(table_, level.name(), argument);
     const std::string hint = hint_for_guess(level.name(), argument);
-    return "unexpected argument '" + argument + "'" +
-           (hint.empty() && has_member_option(level) ? "; for a member, use --member" : hint);
+    return fmt::format(
+        "unexpected argument '{}'{}", argument,
+        hint.empty() && has_member_option(level) ? "; for a member, use --member" : hint);
 }
 
 Usage Parser::help(ExitStatus status, std::string_view command) const {

@@ -67,7 +67,7 @@ std::string parse_value(const std::string& text, api::TimeSpec& target) {
 std::string parse_pair(const std::string& text, std::string_view form, format::TextMap& target) {
     const auto pair = format::split_pair(text);
     if (!pair)
-        return "expected " + std::string(form) + ", got '" + text + "'";
+        return fmt::format("expected {}, got '{}'", form, text);
     if (!target.insert(*pair).second)
         return "the key '" + pair->first + "' is given twice";
     return {};
@@ -83,8 +83,9 @@ std::string time_zone_warning(const std::string& text) {
         return {};
     char zone[8] = {};
     std::strftime(zone, sizeof zone, "%z", &local);
-    return "'" + text + "' is read as UTC (end a time of day with " + zone +
-           " for this host's zone, or with Z for UTC)";
+    return fmt::format(
+        "'{}' is read as UTC (end a time of day with {} for this host's zone, or with Z for UTC)",
+        text, zone);
 }
 
 Flag& Flag::required() {
@@ -147,7 +148,7 @@ Flag& Flag::one_of(std::vector<std::string> words) {
         std::string error = "expected ";
         for (const std::string& word : words)
             error += (&word == &words.front() ? "" : &word == &words.back() ? " or " : ", ") + word;
-        return error + ", got '" + text + "'";
+        return fmt::format("{}, got '{}'", error, text);
     });
 }
 

@@ -1,5 +1,7 @@
 #include "cli/member_patterns.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
@@ -21,8 +23,9 @@ bool is_plain_word(std::string_view word) {
 }
 
 std::string unknown_status_error(const std::string& text) {
-    return "expected alive, suspect, leaving, left or failed, got '" + text + "'" +
-           (text == "drained" ? ": a drained member is alive, and --exclude-drained omits it" : "");
+    return fmt::format(
+        "expected alive, suspect, leaving, left or failed, got '{}'{}", text,
+        text == "drained" ? ": a drained member is alive, and --exclude-drained omits it" : "");
 }
 
 // Returns a hint if `regex` looks like a shell pattern or a list.
@@ -77,8 +80,9 @@ std::string repeated_key_warning(const std::string& text, const format::TextMap&
     const std::string both = first->first + "=" + first->second + "|" + pair->second;
     // Single quotes keep a regex readable.
     const bool is_simple = !both.contains('\'') && format::printable(both) == both;
-    return "'" + text + "' is ignored, because its key is repeated (to select both, write --tag " +
-           (is_simple ? "'" + both + "'" : shell_word(both)) + ")";
+    return fmt::format(
+        "'{}' is ignored, because its key is repeated (to select both, write --tag {})", text,
+        is_simple ? "'" + both + "'" : shell_word(both));
 }
 
 std::string no_match_hint(const api::FilterRequest& filter) {

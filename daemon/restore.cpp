@@ -1,5 +1,7 @@
 #include "daemon/restore.h"
 
+#include <fmt/format.h>
+
 #include <cstdint>
 #include <cstdio>
 #include <utility>
@@ -54,7 +56,7 @@ int restore_backup(const std::string& path, const std::string& directory) {
                         election::VoterId{os::random_number()});
     if (!restored)
         return restore_failed(restored.error());
-    std::string text = "restored " + member + " as of " + time + " into " + directory + "\n";
+    std::string text = fmt::format("restored {} as of {} into {}\n", member, time, directory);
     if (!restored->previous.empty())
         text += "The replaced files are in " + restored->previous + ". Delete it when done.\n";
     text += lost_on_any_host;

@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include "agent/controllers/lock_controller.h"
 #include "agent/features/events/log_lines.h"
 #include "agent/features/locks/driver/lock_driver.h"
@@ -84,8 +86,8 @@ void LockController::log_intervention(const locks::Request& request) {
     if (const auto* revoked = std::get_if<locks::Revoke>(&request)) {
         if (std::exchange(last_revoked_, revoked->token) == revoked->token)
             return;  // the client repeats the request until the token is gone
-        log_.info("a client revoked lock " + events::quote_name(revoked->name) + " (token " +
-                  std::to_string(revoked->token) + ")");
+        log_.info(fmt::format("a client revoked lock {} (token {})",
+                              events::quote_name(revoked->name), revoked->token));
     } else if (const auto* removal = std::get_if<locks::RemoveJob>(&request)) {
         log_.info("a client removed job " + (removal->name.empty()
                                                  ? api::job_id(removal->hash)

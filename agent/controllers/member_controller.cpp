@@ -1,5 +1,7 @@
 #include "agent/controllers/member_controller.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -39,10 +41,11 @@ NodeDriver::Done MemberController::after_snapshot(NodeDriver::Done done) {
 std::string MemberController::former_address_warning(const std::vector<Endpoint>& peers) const {
     for (const NameConflict& claim : health_.name_conflicts()) {
         if (claim.name != self() && std::ranges::contains(peers, claim.other.plain())) {
-            return "the join has not taken effect yet: this agent still has the name " +
-                   claim.name + " at " + claim.ours.plain().to_string() +
-                   ", and the peer may have this agent's name at a former address too. If the "
-                   "hosts have moved, repeat the join in a minute; otherwise see `muster doctor`";
+            return fmt::format(
+                "the join has not taken effect yet: this agent still has the name {} at {}, and "
+                "the peer may have this agent's name at a former address too. If the hosts have "
+                "moved, repeat the join in a minute; otherwise see `muster doctor`",
+                claim.name, claim.ours.plain().to_string());
         }
     }
     if (const auto& holder = node().name_holder(); holder && !holder->released_at) {

@@ -1,5 +1,7 @@
 #include "agent/controllers/messaging_controller.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -29,11 +31,10 @@ void MessagingController::user_event(
     const Bytes& name, const Bytes& payload, bool coalesce,
     std::function<void(const Result<cluster::LamportTime>&)> done) {
     if (const std::optional<Duration> wait = event_budget_.take(loop_.now())) {
-        return done(
-            Error{"too many user events: the limit is " +
-                  std::to_string(event_budget_.limits().rate) + " per second; wait " +
-                  std::to_string(std::chrono::ceil<std::chrono::milliseconds>(*wait).count()) +
-                  " ms or raise event_rate"});
+        return done(Error{fmt::format(
+            "too many user events: the limit is {} per second; wait {} ms or raise event_rate",
+            event_budget_.limits().rate,
+            std::chrono::ceil<std::chrono::milliseconds>(*wait).count())});
     }
     const auto on_sent = [this, reply = std::move(done)](const RequestDone& sent) {
         if (sent.error.empty())
@@ -81,11 +82,11 @@ Result<void> MessagingController::check_key_count(cluster::KeyAction action, Byt
                           installed.size() + (adds ? 1 : 0) > max_keys_with_serf;
     if (!too_many || !has_serf_agent(driver_.members()))
         return {};
-    return Error{"the keyring has " + std::to_string(installed.size()) +
-                 " keys, and a Serf agent may crash when it lists more than " +
-                 std::to_string(max_keys_with_serf) +
-                 ": remove unused keys first (muster keys remove KEY; the keyring file lists them "
-                 "after the primary key)"};
+    return Error{
+        fmt::format("the keyring has {} keys, and a Serf agent may crash when it lists more than "
+                    "{}: remove unused keys first (muster keys remove KEY; the keyring file lists "
+                    "them after the primary key)",
+                    installed.size(), max_keys_with_serf)};
 }
 
 }  // namespace muster

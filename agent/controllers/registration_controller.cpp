@@ -1,5 +1,7 @@
 #include "agent/controllers/registration_controller.h"
 
+#include <fmt/format.h>
+
 #include <functional>
 #include <memory>
 #include <utility>
@@ -260,7 +262,8 @@ void RegistrationController::readdress(const Bytes& host, const net::Resolved& a
     }
     if (!result) {
         agent_.log(Notice::Level::Warning,
-                   "cannot apply the new address of " + host + ": " + result.error().text, host);
+                   fmt::format("cannot apply the new address of {}: {}", host, result.error().text),
+                   host);
     }
 }
 

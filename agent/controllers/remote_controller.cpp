@@ -1,5 +1,7 @@
 #include "agent/controllers/remote_controller.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -131,9 +133,9 @@ void RemoteController::run(const Bytes& from, const Bytes& line, api::RemoteAcce
              "remote change"});
     }
     if (allowed < *needed) {
-        return done(refusal_line(std::string("it refuses ") + (is_change ? "changes" : "requests") +
-                                 " from other members (remote_access is " + to_string(allowed) +
-                                 "): run the command on that host"));
+        return done(refusal_line(fmt::format(
+            "it refuses {} from other members (remote_access is {}): run the command on that host",
+            is_change ? "changes" : "requests", to_string(allowed))));
     }
     server_->run(
         line,

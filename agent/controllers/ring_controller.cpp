@@ -1,5 +1,7 @@
 #include "agent/controllers/ring_controller.h"
 
+#include <fmt/format.h>
+
 #include <memory>
 #include <utility>
 
@@ -43,11 +45,11 @@ void RingController::publish(const ring::Change& change) {
     };
     job.done = [this, event](const Result<void>& outcome) {
         if (!outcome) {
-            return log_.warn("ring " + event->ring +
-                             ": cannot publish the ring-changed event: " + outcome.error().text);
+            return log_.warn(fmt::format("ring {}: cannot publish the ring-changed event: {}",
+                                         event->ring, outcome.error().text));
         }
-        log_.info("ring " + event->ring + ": " + format::percent(*event->moved) +
-                  " of the keys moved");
+        log_.info(fmt::format("ring {}: {} of the keys moved", event->ring,
+                              format::percent(*event->moved)));
         bus_.publish_event(*event);
     };
     submit(std::move(job));

@@ -1,5 +1,7 @@
 #include "agent/runtime/gossip_transport.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <variant>
 
@@ -128,7 +130,8 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from, Bytes
     driver_.count_rejected(reason);
     const auto warn = [&](const char* why, const char* key) {
         notices_.write({Notice::Level::Warning,
-                        "packet from " + from.to_string() + " was rejected: " + why, key});
+                        fmt::format("packet from {} was rejected: {}", from.to_string(), why),
+                        key});
     };
     if (reason != swim::RejectReason::Decrypt)
         return warn("its label does not match", to_string(reason));
@@ -181,7 +184,7 @@ void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const En
         on_undecryptable(now, sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
     }
     notices_.write({Notice::Level::Warning,
-                    "stream from " + from.to_string() + " was rejected: " + error.detail,
+                    fmt::format("stream from {} was rejected: {}", from.to_string(), error.detail),
                     to_string(error.reason)});
     driver_.input(now, &Node::stream_rejected, id, error);
 }

@@ -1,5 +1,7 @@
 #include "agent/runtime/mdns_discovery.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -54,8 +56,8 @@ void MdnsDiscovery::update_links(TimePoint now) {
         links_.emplace_back(loop_.io(), link, [this, link](BytesView datagram) {
             return on_datagram(link, datagram);
         });
-        notices_.write({Notice::Level::Info,
-                        "mDNS discovery uses " + link.interface + " (" + link.ip.ip_text() + ")"});
+        notices_.write({Notice::Level::Info, fmt::format("mDNS discovery uses {} ({})",
+                                                         link.interface, link.ip.ip_text())});
         search_.restart(now);
     }
 }

@@ -1,5 +1,7 @@
 #include "agent/runtime/notice_log.h"
 
+#include <fmt/format.h>
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -33,8 +35,7 @@ void NoticeLog::write(const Notice& notice, const LogFields& fields) {
         return;
     if (*suppressed == 0)
         return log_.write(level, notice.text, fields);
-    log_.write(level, notice.text + " (" + std::to_string(*suppressed) + " similar suppressed)",
-               fields);
+    log_.write(level, fmt::format("{} ({} similar suppressed)", notice.text, *suppressed), fields);
 }
 
 LogFn NoticeLog::writer() {

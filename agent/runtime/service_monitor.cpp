@@ -1,5 +1,7 @@
 #include "agent/runtime/service_monitor.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -140,8 +142,9 @@ void ServiceMonitor::readdress(const Bytes& host, const net::Resolved& answer) {
                                                       driver_.node().advertise());
     if (services::is_unresolved(address) && unresolved_.insert(host).second) {
         log_(Notice::Level::Warning,
-             "cannot resolve the address " + host + ": " + answer.error +
-                 "; until it resolves, only Consul's clients use its instances",
+             fmt::format("cannot resolve the address {}: {}; until it resolves, only Consul's "
+                         "clients use its instances",
+                         host, answer.error),
              host);
     }
     const auto is_outdated = [&](const auto& each) {
@@ -154,8 +157,9 @@ void ServiceMonitor::readdress(const Bytes& host, const net::Resolved& answer) {
     next.readdress(host, address);
     if (auto result = driver_.node().feature<Publication>().check_services(next.offers());
         !result) {
-        return log_(Notice::Level::Warning,
-                    "cannot apply the new address of " + host + ": " + result.error().text, host);
+        return log_(
+            Notice::Level::Warning,
+            fmt::format("cannot apply the new address of {}: {}", host, result.error().text), host);
     }
     instances_ = std::move(next);
     publish();
@@ -168,8 +172,11 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
     const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, terms);
     if (!ticket)
         return ticket.error();
-    if (auto result = driver_.node().feature<Publication>().check_services(next.offers()); !result)
-        return Error{"cannot add service \"" + name.to_string() + "\": " + result.error().text};
+    if (auto result = driver_.node().feature<Publication>().check_services(next.offers());
+        !result) {
+        return Error{
+            fmt::format("cannot add service \"{}\": {}", name.to_string(), result.error().text)};
+    }
     instances_ = std::move(next);
     on_revoked_.emplace(*ticket, std::move(on_revoked));
     snapshotter_.mark_dirty(loop_.now());  // the process may be new although the health is not

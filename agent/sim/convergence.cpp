@@ -1,5 +1,7 @@
 #include "agent/sim/convergence.h"
 
+#include <fmt/format.h>
+
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/features/data/tag.h"
 #include "agent/features/services/driver/publication.h"
@@ -42,12 +44,12 @@ std::string view_error(const Host& observer, const Host& subject) {
     if (view->suspect)
         return "suspect, which runs";
     if (view->incarnation != subject.node->incarnation()) {
-        return "at incarnation " + std::to_string(view->incarnation) + ", which is at " +
-               std::to_string(subject.node->incarnation());
+        return fmt::format("at incarnation {}, which is at {}", view->incarnation,
+                           subject.node->incarnation());
     }
     if (view->endpoint != subject.node->advertise()) {
-        return "at " + view->endpoint.to_string() + ", which is at " +
-               subject.node->advertise().to_string();
+        return fmt::format("at {}, which is at {}", view->endpoint.to_string(),
+                           subject.node->advertise().to_string());
     }
     cluster::Tags tags = cluster::decode_tags(view->tags);
     if (!cluster::has_muster_tag(tags) || cluster::is_drained(tags) != subject.node->draining())
@@ -88,8 +90,10 @@ std::string Convergence::find_divergence(const std::deque<Host>& hosts) {
             continue;
         const Host& subject = hosts[next_pair_ % hosts.size()];
         const std::string error = view_error(observer, subject);
-        if (!error.empty())
-            return observer.config.swim.name + " reports " + subject.config.swim.name + " " + error;
+        if (!error.empty()) {
+            return fmt::format("{} reports {} {}", observer.config.swim.name,
+                               subject.config.swim.name, error);
+        }
     }
     return {};
 }

@@ -1,5 +1,7 @@
 #include "agent/sim/event_checker.h"
 
+#include <fmt/format.h>
+
 #include <array>
 
 namespace muster::sim {
@@ -48,9 +50,9 @@ void EventChecker::observe(TimePoint now, const MemberEvent& event) {
     const bool held_out_at_join =
         event.from == Status::Failed && record.status == Status::None && event.to != Status::Failed;
     if (event.from != record.status && !silent && !held_out_at_join) {
-        add_violation(event.name, std::string("an event starts at ") +
-                                      cluster::to_string(event.from) + ", the last one ended at " +
-                                      cluster::to_string(record.status));
+        add_violation(event.name, fmt::format("an event starts at {}, the last one ended at {}",
+                                              cluster::to_string(event.from),
+                                              cluster::to_string(record.status)));
     }
     if (record.status == Status::Left && is_present(event.to) &&
         event.incarnation <= record.incarnation && event.endpoint == record.endpoint &&
@@ -74,15 +76,14 @@ void EventChecker::check(TimePoint now, const MemberView& member, bool self_acti
         member.held_until && member.status == Status::Failed && before.status == Status::None;
     if (member.status != before.status && !held_out_at_join &&
         !(is_present(member.status) && is_present(before.status))) {
-        add_violation(member.name, std::string("it is ") + cluster::to_string(member.status) +
-                                       ", its events ended at " +
-                                       cluster::to_string(before.status));
+        add_violation(member.name, fmt::format("it is {}, its events ended at {}",
+                                               cluster::to_string(member.status),
+                                               cluster::to_string(before.status)));
     }
     if (member.incarnation < before.incarnation && member.endpoint == before.endpoint &&
         !(before.departed != TimePoint{} && reaped(now, before))) {
-        add_violation(member.name, "its incarnation went back from " +
-                                       std::to_string(before.incarnation) + " to " +
-                                       std::to_string(member.incarnation));
+        add_violation(member.name, fmt::format("its incarnation went back from {} to {}",
+                                               before.incarnation, member.incarnation));
     }
     if (held_out_at_join)
         before.departed = now;

@@ -1,5 +1,7 @@
 #include "agent/sim/scenarios.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
@@ -56,9 +58,8 @@ void partition(ScenarioRunner& runner) {
     const Hosts few(all.begin(), third);
     const Hosts many(third, all.end());
     const Duration length = std::max<Duration>(seconds(60), 2 * runner.detection_timeout());
-    runner.record_fault("for " + ScenarioRunner::seconds_text(length) + ", a partition of " +
-                        std::to_string(few.size()) + " and " + std::to_string(many.size()) +
-                        " members");
+    runner.record_fault(fmt::format("for {}, a partition of {} and {} members",
+                                    ScenarioRunner::seconds_text(length), few.size(), many.size()));
     runner.stats().record_partition(few, many);
     runner.world().network().partition({few, many});
     runner.world().run_for(length);
@@ -92,10 +93,9 @@ void overload(ScenarioRunner& runner) {
     const Hosts picked = runner.pick_random(tenth + std::max<std::size_t>(1, runner.size() / 100));
     const Hosts slow(picked.begin(), picked.begin() + static_cast<std::ptrdiff_t>(tenth));
     const Hosts dying(picked.begin() + static_cast<std::ptrdiff_t>(tenth), picked.end());
-    runner.record_fault("for " + ScenarioRunner::seconds_text(length) +
-                        ", members that run for 0.3 s in every 2.3 s and take "
-                        "20 ms for a datagram: " +
-                        std::to_string(slow.size()));
+    runner.record_fault(fmt::format(
+        "for {}, members that run for 0.3 s in every 2.3 s and take 20 ms for a datagram: {}",
+        ScenarioRunner::seconds_text(length), slow.size()));
     for (const HostId host : slow) {
         runner.stats().set_impaired(host, true);
         runner.world().set_work(host, work);

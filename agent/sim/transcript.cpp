@@ -1,5 +1,7 @@
 #include "agent/sim/transcript.h"
 
+#include <fmt/format.h>
+
 #include <cstring>
 #include <type_traits>
 
@@ -30,21 +32,21 @@ std::string describe(const swim::Message& message) {
         [](const auto& m) -> std::string {
             using M = std::decay_t<decltype(m)>;
             if constexpr (std::is_same_v<M, swim::Ping>) {
-                return "ping " + std::to_string(m.sequence) + "(" + Bytes(m.node) + ")";
+                return fmt::format("ping {}({})", m.sequence, m.node);
             } else if constexpr (std::is_same_v<M, swim::IndirectPing>) {
-                return "indirect-ping " + std::to_string(m.sequence) + "(" + Bytes(m.node) + ")";
+                return fmt::format("indirect-ping {}({})", m.sequence, m.node);
             } else if constexpr (std::is_same_v<M, swim::Ack>) {
                 return "ack " + std::to_string(m.sequence);
             } else if constexpr (std::is_same_v<M, swim::Nack>) {
                 return "nack " + std::to_string(m.sequence);
             } else if constexpr (std::is_same_v<M, swim::Suspect>) {
-                return "suspect(" + name_at_incarnation(m.node, m.incarnation) + " by " +
-                       Bytes(m.from) + ")";
+                return fmt::format("suspect({} by {})", name_at_incarnation(m.node, m.incarnation),
+                                   m.from);
             } else if constexpr (std::is_same_v<M, swim::Alive>) {
                 return "alive(" + name_at_incarnation(m.node, m.incarnation) + ")";
             } else if constexpr (std::is_same_v<M, swim::Dead>) {
-                return "dead(" + name_at_incarnation(m.node, m.incarnation) + " by " +
-                       Bytes(m.from) + ")";
+                return fmt::format("dead({} by {})", name_at_incarnation(m.node, m.incarnation),
+                                   m.from);
             } else {
                 return "user(" + std::to_string(m.payload.size()) + ")";
             }
@@ -111,10 +113,8 @@ void Transcript::stream(TimePoint at, std::string_view label, HostId from, HostI
     mix(to);
     mix(label);
     mix(content);
-    if (keep_text_) {
-        text_ += "=> " + host_text(to) + " " + std::string(label) + ": " +
-                 std::to_string(content.size()) + " bytes\n";
-    }
+    if (keep_text_)
+        text_ += fmt::format("=> {} {}: {} bytes\n", host_text(to), label, content.size());
 }
 
 void Transcript::event(TimePoint at, HostId host, const MemberEvent& event) {
@@ -138,9 +138,9 @@ void Transcript::lock_reply(TimePoint at, HostId host, const locks::Reply& reply
     mix(static_cast<std::uint64_t>(reply.state));
     mix(reply.token);
     if (keep_text_) {
-        text_ += "replies to lock request " + std::to_string(reply.request) + ": " +
-                 locks::to_string(reply.state) + " " + locks::to_string(reply.reason) + " token " +
-                 std::to_string(reply.token) + " slot " + std::to_string(reply.slot) + "\n";
+        text_ += fmt::format("replies to lock request {}: {} {} token {} slot {}\n", reply.request,
+                             locks::to_string(reply.state), locks::to_string(reply.reason),
+                             reply.token, reply.slot);
     }
 }
 

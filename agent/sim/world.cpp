@@ -1,5 +1,7 @@
 #include "agent/sim/world.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <iterator>
@@ -499,8 +501,8 @@ void World::observe_election(Host& host, Effects& effects) {
     }
     for (const election::Event& event : effects.leadership) {
         transcript_.line(now_, host.id,
-                         std::string(election::to_string(event.kind)) + " " + event.leader +
-                             " term " + std::to_string(event.term));
+                         fmt::format("{} {} term {}", election::to_string(event.kind), event.leader,
+                                     event.term));
         if (options_.keep_events)
             host.leadership.push_back(event);
     }

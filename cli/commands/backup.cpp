@@ -1,5 +1,7 @@
 #include "cli/commands/backup.h"
 
+#include <fmt/format.h>
+
 #include <cstddef>
 #include <string>
 
@@ -19,8 +21,8 @@ Result<api::BackupReply> fetch_backup(const Context& context, Client& client) {
     Result<api::BackupReply> all = client.call(commands::backup, {});
     while (all && all->data.size() < all->size) {
         if (all->data.size() % progress_step == 0 && context.terminal().is_interactive()) {
-            context.warn("copied " + std::to_string(all->data.size() >> 20U) + " of " +
-                         std::to_string(all->size >> 20U) + " MiB");
+            context.warn(
+                fmt::format("copied {} of {} MiB", all->data.size() >> 20U, all->size >> 20U));
         }
         Result<api::BackupReply> page = client.call(commands::backup, {all->id, all->data.size()});
         if (!page)
@@ -68,7 +70,8 @@ struct BackupCommand final : MusterdCommand {
             }));
         }
         return context.print(
-            format::printable("saved " + join(archive->files, ", ") + " to " + path) + "\n");
+            format::printable(fmt::format("saved {} to {}", join(archive->files, ", "), path)) +
+            "\n");
     }
 };
 

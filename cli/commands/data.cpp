@@ -1,5 +1,7 @@
 #include "cli/commands/data.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "cli/table.h"
@@ -80,8 +82,8 @@ struct DataGet final : Command {
                 value = found->second;
         const bool is_stale = warn_of_stale_data(context, *reply);
         if (!value && !is_stale && !context.json()) {
-            context.warn((request.local ? "this member" : request.member) + " has no key '" +
-                         request.key + "' (see `muster data list`)");
+            context.warn(fmt::format("{} has no key '{}' (see `muster data list`)",
+                                     request.local ? "this member" : request.member, request.key));
         }
         const ExitStatus status = value ? ExitStatus::Done : ExitStatus::No;
         return context.print(output(context, value, is_stale),

@@ -1,5 +1,6 @@
 #include "cli/commands/doctor.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -174,7 +175,7 @@ std::string cluster_notes_text(const ClusterFindings& all) {
     if (!all.versions.empty())
         text += versions_note(all.versions);
     for (const auto& [note, names] : members)
-        text += "note from " + printable(name_list(names)) + ": " + printable(note) + "\n";
+        text += fmt::format("note from {}: {}\n", printable(name_list(names)), printable(note));
     return text;
 }
 
@@ -186,10 +187,10 @@ std::string failed_host_remedy(const Bytes& name, const ClusterFindings& all) {
     if (host->since_ns)
         return api::absent_hosts_remedy({name}) + old_voter_warning({name}, all);
     // No member saw it fail. When all hosts shut down, none receives the leave of the last one.
-    return "start it, or run muster force-leave " + shell_argument(name) +
-           " if it is off on purpose; after a shutdown of all hosts, the one that stopped last "
-           "counts as failed until it returns" +
-           old_voter_warning({name}, all);
+    return fmt::format(
+        "start it, or run muster force-leave {} if it is off on purpose; after a shutdown of all "
+        "hosts, the one that stopped last counts as failed until it returns{}",
+        shell_argument(name), old_voter_warning({name}, all));
 }
 
 // The summary counts findings and not the members that report them, because a healthy member also
@@ -197,8 +198,8 @@ std::string failed_host_remedy(const Bytes& name, const ClusterFindings& all) {
 std::string cluster_findings_text(const ClusterFindings& all) {
     const std::string members = pluralize(all.members.size(), "member", "members");
     if (all.is_healthy()) {
-        return "no problems found on " + std::to_string(all.members.size()) + " of " + members +
-               "\n" + cluster_notes_text(all);
+        return fmt::format("no problems found on {} of {}\n{}", all.members.size(), members,
+                           cluster_notes_text(all));
     }
     std::vector<Row> rows{{"MEMBER", "FINDING"}};
     // Many members often report the same problem, which is then explained once.

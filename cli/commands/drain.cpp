@@ -1,5 +1,7 @@
 #include "cli/commands/drain.h"
 
+#include <fmt/format.h>
+
 #include "agent/frontends/api/protocol/ring.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/timestamp.h"
@@ -39,8 +41,8 @@ struct DrainHost final : Command {
         const std::string off =
             "`muster drain off" +
             (member.name.empty() ? "" : " " + shell_option("--member", member.name)) + "`";
-        return member.host() + " is drained until " +
-               (drain.until_ns ? format::to_rfc3339(*drain.until_ns) : off) + "\n";
+        return fmt::format("{} is drained until {}\n", member.host(),
+                           drain.until_ns ? format::to_rfc3339(*drain.until_ns) : off);
     }
 };
 

@@ -1,5 +1,7 @@
 #include "cli/commands/leader.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/core/cluster/tags/muster_tag.h"
@@ -23,14 +25,17 @@ std::string voter_reachability_line(const api::LeaderReply& reply) {
     std::vector<Bytes> unreachable;
     for (const api::LeaderReply::Voter& voter : reply.voters)
         (voter.reachable ? reachable : unreachable).push_back(voter.name);
-    return "  voters   " + (reachable.empty() ? "none" : name_list(reachable)) + " reachable" +
-           (unreachable.empty() ? "" : "; " + name_list(unreachable) + " unreachable") + " (" +
-           std::to_string(reply.needed) + " needed)\n";
+    return fmt::format("  voters   {} reachable{} ({} needed)\n",
+                       reachable.empty() ? "none" : name_list(reachable),
+                       unreachable.empty() ? "" : "; " + name_list(unreachable) + " unreachable",
+                       reply.needed);
 }
 
 std::string current_leader_text(const api::LeaderReply& reply) {
-    if (!reply.leader)
-        return "no leader: " + printable(reply.reason) + "\n" + voter_reachability_line(reply);
+    if (!reply.leader) {
+        return fmt::format("no leader: {}\n{}", printable(reply.reason),
+                           voter_reachability_line(reply));
+    }
     std::string text =
         printable(*reply.leader) + " is the leader" + (reply.self ? " (this host)\n" : "\n");
     if (!reply.address.empty())
@@ -46,7 +51,8 @@ std::string current_leader_text(const api::LeaderReply& reply) {
     text += reply.self ? "  lease    " + std::to_string(reply.lease_ms) + " ms left\n"
                        : "  contact  " + std::to_string(reply.age_ms) + " ms ago\n";
     text += voter_reachability_line(reply);
-    return reply.cluster.empty() ? text : text + "  cluster  " + printable(reply.cluster) + "\n";
+    return reply.cluster.empty() ? text
+                                 : fmt::format("{}  cluster  {}\n", text, printable(reply.cluster));
 }
 
 struct LeaderShow final : MusterdCommand {
@@ -109,10 +115,8 @@ struct LeaderShow final : MusterdCommand {
         std::string text = current_leader_text(reply);
         for (const api::LeaderReply::Conflict& other : reply.conflict) {
             text += "conflict with another voter set: cluster " + printable(other.cluster);
-            if (!other.leader.empty()) {
-                text +=
-                    ", leader " + printable(other.leader) + ", term " + std::to_string(other.term);
-            }
+            if (!other.leader.empty())
+                text += fmt::format(", leader {}, term {}", printable(other.leader), other.term);
             text += " (run `muster leader reset` on each voter and spare of one set)\n";
         }
         return text;
@@ -184,7 +188,7 @@ ExitStatus change_election(const Context& context, ForwardFlag forwards,
 
 ExitStatus show_ended_term(const Context& context, const std::string& action, std::uint64_t term) {
     if (!context.json())
-        return context.print(action + "; term " + std::to_string(term) + " has ended\n");
+        return context.print(fmt::format("{}; term {} has ended\n", action, term));
     return context.print(api::json_object([&](auto& json) { json_field(json, "term", term); }));
 }
 
@@ -241,8 +245,9 @@ struct LeaderTransfer final : Command {
         const std::optional<Bytes> winner = wait_for_successor(context, term);
         if (winner == voter)
             return "handed over to " + printable(voter);
-        return "asked " + printable(voter) + " to take over, but " +
-               (winner ? printable(*winner) + " won the election" : "no new leader is known yet");
+        return fmt::format(
+            "asked {} to take over, but {}", printable(voter),
+            winner ? printable(*winner) + " won the election" : "no new leader is known yet");
     }
 };
 
@@ -343,7 +348,7 @@ std::string voters_text(const api::LeaderReply& reply,
         rows.push_back({printable(spare.name), "-", spare.reachable ? "yes" : "no", "spare"});
     if (reply.target == 0 || reply.target == reply.voters.size())
         return render_table(rows);
-    return render_table(rows) + "target number of voters: " + std::to_string(reply.target) + "\n";
+    return fmt::format("{}target number of voters: {}\n", render_table(rows), reply.target);
 }
 
 ExitStatus show_voters(const Context& context, const Result<api::LeaderReply>& reply) {

@@ -1,5 +1,7 @@
 #include "cli/commands/leased_command.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
@@ -41,7 +43,7 @@ std::optional<RunExit> check_program(const std::vector<std::string>& command,
     if (error == 0)
         return std::nullopt;
     return RunExit{error == ENOENT ? process::not_found : process::cannot_execute,
-                   prefix + "cannot run " + command.front() + ": " + errno_text(error)};
+                   fmt::format("{}cannot run {}: {}", prefix, command.front(), errno_text(error))};
 }
 
 Result<RunExit> LeasedCommand::run(const process::SupervisedCommand& command, Lease& lease) {
@@ -101,16 +103,18 @@ void LeasedCommand::check_permissions(TimePoint now) {
             ? "it will get no SIGTERM, and can be killed only while it stays in the command's "
               "cgroup (" +
                   remedy + ")"
-            : "it may keep running beside " + std::string(options_.successor) + "'s command (" +
-                  remedy + ", or in a systemd unit with Delegate=yes)";
-    context_.warn("no permission to signal " + process::describe_processes(pids) + " of " +
-                  subject_of(options_.name) + ": " + risk);
+            : fmt::format(
+                  "it may keep running beside {}'s command ({}, or in a systemd unit with "
+                  "Delegate=yes)",
+                  options_.successor, remedy);
+    context_.warn(fmt::format("no permission to signal {} of {}: {}",
+                              process::describe_processes(pids), subject_of(options_.name), risk));
 }
 
 RunExit LeasedCommand::survived() const {
     return {static_cast<int>(ExitStatus::Error),
-            process::survivors_text(process_.survivors()) + "; it may overlap with " +
-                std::string(options_.successor) + "'s command"};
+            fmt::format("{}; it may overlap with {}'s command",
+                        process::survivors_text(process_.survivors()), options_.successor)};
 }
 
 }  // namespace muster::cli

@@ -1,5 +1,7 @@
 #include "cli/commands/members.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <future>
 
@@ -36,9 +38,8 @@ Row member_list_row(const api::MemberInfo& member, bool detailed) {
     if (detailed) {
         row.push_back(member.since_ns ? format::to_rfc3339(*member.since_ns) : "-");
         row.push_back(member.incarnation ? std::to_string(*member.incarnation) : "-");
-        row.push_back(std::to_string(member.versions.delegate_current) + " (" +
-                      std::to_string(member.versions.delegate_min) + " to " +
-                      std::to_string(member.versions.delegate_max) + ")");
+        row.push_back(fmt::format("{} ({} to {})", member.versions.delegate_current,
+                                  member.versions.delegate_min, member.versions.delegate_max));
     }
     // An empty last cell would leave white space at the end of the line.
     if (std::string tags = user_tag_list(member.tags, member.name); !tags.empty())
@@ -60,8 +61,9 @@ void warn_of_absent_hosts(const Context& context, Client& client) {
     const api::StatsReply stats = stats_for_warnings(context, client);
     if (const auto count = api::stat_number(stats, "hosts", "absent_count").value_or(0);
         count > 0) {
-        context.warn(pluralize(count, "invited host is", "invited hosts are") +
-                     " absent: " + api::stat(stats, "hosts", "absent") + " (see `muster doctor`)");
+        context.warn(fmt::format("{} absent: {} (see `muster doctor`)",
+                                 pluralize(count, "invited host is", "invited hosts are"),
+                                 api::stat(stats, "hosts", "absent")));
     }
 }
 
@@ -85,8 +87,9 @@ struct ListMembers final : Command {
     }
 
     static std::string downtime_text(const api::DowntimeInfo& downtime) {
-        const std::string period = "between " + format::to_rfc3339(downtime.from_ns) + " and " +
-                                   format::to_rfc3339(downtime.until_ns);
+        const std::string period =
+            fmt::format("between {} and {}", format::to_rfc3339(downtime.from_ns),
+                        format::to_rfc3339(downtime.until_ns));
         return (downtime.exact ? "this agent was not running " + period
                                : "this agent may not have been running: it went down " + period) +
                ". This is the last list that it had before.";
@@ -227,11 +230,11 @@ struct LeaveCluster final : Command {
             voters = voter_count_with(*observer, name).value_or(voters);
         Result<api::NoBody> reply = leave.get();
         if (reply && voters > 0) {
-            context.warn("warning: " + name +
-                         " is still a voter, because no spare has replaced it yet: before you stop "
-                         "another voter, run `muster wait --voters " +
-                         std::to_string(voters) +
-                         " --timeout 2m` on another host (if it times out, see `muster voters`)");
+            context.warn(
+                fmt::format("warning: {} is still a voter, because no spare has replaced it yet: "
+                            "before you stop another voter, run `muster wait --voters {} --timeout "
+                            "2m` on another host (if it times out, see `muster voters`)",
+                            name, voters));
         }
         return reply;
     }
@@ -290,8 +293,8 @@ struct ChangeTags final : ClientCommand {
         const Result<api::TagsReply> reply = client.call(commands::tags, request);
         for (const Bytes& key : request.remove) {
             if (reply && !before->sections["tags"].contains(key)) {
-                context.warn("warning: this member has no tag with the key '" + key + "'" +
-                             key_hint(key));
+                context.warn(fmt::format("warning: this member has no tag with the key '{}'{}", key,
+                                         key_hint(key)));
             }
         }
         const std::string former = user_tag_list(before->sections["tags"]);
@@ -396,7 +399,7 @@ std::string members_text(const api::MembersReply& reply, bool detailed) {
 std::string join_text(const api::JoinReply& reply) {
     std::string text = "joined through " + pluralize(reply.joined, "agent\n", "agents\n");
     for (const auto& [seed, error] : reply.failed.value_or(std::vector<api::JoinReply::Failure>()))
-        text += "failed to join " + printable(seed) + ": " + printable(error) + "\n";
+        text += fmt::format("failed to join {}: {}\n", printable(seed), printable(error));
     return text;
 }
 
@@ -408,8 +411,8 @@ std::string own_tags_text(const api::TagsReply& reply) {
 }
 
 std::string rtt_text(const RttEstimate& estimate) {
-    return "estimated round-trip time between " + printable(estimate.a) + " and " +
-           printable(estimate.b) + ": " + fixed_ms(estimate.rtt, 3) + "\n";
+    return fmt::format("estimated round-trip time between {} and {}: {}\n", printable(estimate.a),
+                       printable(estimate.b), fixed_ms(estimate.rtt, 3));
 }
 
 void declare_member_filter(FlagSet& flags, api::FilterRequest& filter, bool& exclude_drained) {

@@ -1,5 +1,7 @@
 #include "cli/commands/status.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
@@ -103,9 +105,10 @@ void warn_of_hidden_lines(const Context& context, Client& client, const std::str
         return;
     for (const api::ConfigEntry& entry : config->entries) {
         if (entry.key == "log_level" && severity(entry.value) > severity(level)) {
-            context.warn("warning: the agent's log_level is " + printable(entry.value) +
-                         ", which hides the lines below that level (set log_level = \"" + level +
-                         "\", and run `muster reload`)");
+            context.warn(
+                fmt::format("warning: the agent's log_level is {}, which hides the lines below "
+                            "that level (set log_level = \"{}\", and run `muster reload`)",
+                            printable(entry.value), level));
         }
     }
 }
@@ -241,9 +244,8 @@ std::string info_leader(const api::LeaderReply& reply) {
         return reply.reason.empty() ? "none" : "none: " + reply.reason;
     if (reply.mode != api::LeaderMode::Quorum)
         return *reply.leader + " (unfenced)";
-    return *reply.leader + " (term " + std::to_string(reply.term.value_or(0)) + ", " +
-           std::to_string(reply.reachable) + " of " + std::to_string(reply.voters.size()) +
-           " voters reachable)";
+    return fmt::format("{} (term {}, {} of {} voters reachable)", *reply.leader,
+                       reply.term.value_or(0), reply.reachable, reply.voters.size());
 }
 
 std::string info_hooks(const api::HooksReply& reply) {
@@ -255,9 +257,9 @@ std::string info_hooks(const api::HooksReply& reply) {
     }
     if (reply.hooks.empty())
         return "none";
-    return std::to_string(reply.hooks.size()) + " configured, " +
-           pluralize(waiting, "event", "events") + " pending, " +
-           pluralize(dead, "dead letter", "dead letters");
+    return fmt::format("{} configured, {} pending, {}", reply.hooks.size(),
+                       pluralize(waiting, "event", "events"),
+                       pluralize(dead, "dead letter", "dead letters"));
 }
 
 std::string info_summary(const api::StatsReply& stats, const std::string& leader,

@@ -1,5 +1,7 @@
 #include "cli/commands/wait.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <thread>
 #include <utility>
@@ -248,23 +250,22 @@ std::string WaitConditions::unmet(const api::MembersReply& list,
     const auto alive = static_cast<std::uint64_t>(
         std::ranges::count(list.members, api::MemberStatus::Alive, &api::MemberInfo::status));
     if (alive < members.value_or(0))
-        add(std::to_string(alive) + " of " + std::to_string(*members) + " members are alive");
+        add(fmt::format("{} of {} members are alive", alive, *members));
     for (const auto& [name, expected] : statuses) {
         api::Keyword<api::MemberStatus> status = api::MemberStatus::None;
         for (const api::MemberInfo& member : list.members)
             status = member.name == name ? member.shown_status() : status;
         if (status.text != expected) {
-            add(format::printable(name) + " is " +
-                (status == api::MemberStatus::None ? "unknown" : format::printable(status.text)) +
-                ", not " + expected);
+            add(fmt::format(
+                "{} is {}, not {}", format::printable(name),
+                status == api::MemberStatus::None ? "unknown" : format::printable(status.text),
+                expected));
         }
     }
     if (leader && !election.leader)
         add("no leader: " + election.reason);
-    if (election.voters.size() < voters.value_or(0)) {
-        add("there are " + std::to_string(election.voters.size()) + " of " +
-            std::to_string(*voters) + " voters");
-    }
+    if (election.voters.size() < voters.value_or(0))
+        add(fmt::format("there are {} of {} voters", election.voters.size(), *voters));
     for (const api::LeaderReply::Voter& voter : election.voters)
         if (voters && !is_reachable(voter, list))
             add("voter " + format::printable(voter.name) + " is not reachable");
@@ -297,7 +298,7 @@ std::string wait_text(Duration elapsed, const std::string& missing) {
     const std::string time =
         format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(elapsed));
     return (missing.empty() ? "reached after " + time
-                            : "timed out after " + time + ": " + missing) +
+                            : fmt::format("timed out after {}: {}", time, missing)) +
            "\n";
 }
 

@@ -1,5 +1,7 @@
 #include "daemon/config/addresses.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <tuple>
 
@@ -68,8 +70,10 @@ private:
         if (!agent_.bind.is_wildcard()) {
             if (net::find_address(candidates, agent_.bind) != nullptr)
                 return {};
-            return Error{"interface: '" + name + "' does not have the bind address " +
-                         agent_.bind.ip_text() + " (set only one of interface and bind)"};
+            return Error{
+                fmt::format("interface: '{}' does not have the bind address {} (set only one of "
+                            "interface and bind)",
+                            name, agent_.bind.ip_text())};
         }
         net::InterfaceBinding binding{name, wants_ipv4, {}};
         binding.bound = *binding.best(candidates);
@@ -104,9 +108,10 @@ private:
                               Endpoint& address) const {
         const Result<std::vector<Endpoint>> found = host_.look_up(name);
         if (!found) {
-            return Error{key + ": cannot resolve '" + name + "': " +
-                         (addresses_of(name).empty() ? found.error().text
-                                                     : "it is an interface (see --interface)")};
+            return Error{fmt::format("{}: cannot resolve '{}': {}", key, name,
+                                     addresses_of(name).empty()
+                                         ? found.error().text
+                                         : "it is an interface (see --interface)")};
         }
         // An advertised address may belong to a NAT, but a socket needs one of this host.
         const auto rank = [&, binds = key != "advertise"](const Endpoint& ip) {
@@ -117,8 +122,8 @@ private:
         const Endpoint best = *std::ranges::min_element(
             *found, [&](const Endpoint& a, const Endpoint& b) { return rank(a) < rank(b); });
         if (best.is_wildcard()) {
-            return Error{key + ": '" + name + "' resolves to the wildcard address " +
-                         best.ip_text()};
+            return Error{fmt::format("{}: '{}' resolves to the wildcard address {}", key, name,
+                                     best.ip_text())};
         }
         address = best.with_port(address.port());
         return {};
@@ -131,18 +136,19 @@ private:
             (bind.is_wildcard() && !bind.is_ipv4())) {
             return {};
         }
-        return Error{"the advertise address " + agent_.advertise->ip_text() +
-                     " and the bind address " + bind.ip_text() +
-                     " must both be IPv4 or both be IPv6"};
+        return Error{fmt::format(
+            "the advertise address {} and the bind address {} must both be IPv4 or both be IPv6",
+            agent_.advertise->ip_text(), bind.ip_text())};
     }
 
     // Debian maps the host's own name to 127.0.1.1.
     void warn_if_loopback(const std::string& key, const std::string& name,
                           const Endpoint& address) {
         if (!name.empty() && name != "localhost" && address.is_loopback()) {
-            settings_.notes.push_back(key + ": '" + name + "' resolves to the loopback address " +
-                                      address.ip_text() +
-                                      ", which other hosts cannot reach (see /etc/hosts)");
+            settings_.notes.push_back(
+                fmt::format("{}: '{}' resolves to the loopback address {}, which other hosts "
+                            "cannot reach (see /etc/hosts)",
+                            key, name, address.ip_text()));
         }
     }
 

@@ -1,5 +1,7 @@
 #include "daemon/config/event_handler.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -47,9 +49,10 @@ Result<hooks::Spec> parse_event_handler(const std::string& text) {
         return Error{prefix + "the command contains a NUL byte"};
     // `USER=deploy script` sets a variable, although USER would also be a valid filter.
     if (spec.on_text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ") == std::string::npos) {
-        return Error{prefix + "'" + spec.on_text +
-                     "' looks like a variable, not an event (write events in lower case); if the "
-                     "'=' is part of the command, write *=COMMAND"};
+        return Error{
+            fmt::format("{}'{}' looks like a variable, not an event (write events in lower case); "
+                        "if the '=' is part of the command, write *=COMMAND",
+                        prefix, spec.on_text)};
     }
     const Result<hooks::EventSet> on = hooks::EventSet::parse(spec.on_text);
     if (!on) {

@@ -1,5 +1,7 @@
 #include "daemon/config/file_notes.h"
 
+#include <fmt/format.h>
+
 #include "agent/platform/format/escape.h"
 #include "agent/platform/os/read_file.h"
 #include "daemon/config/files.h"
@@ -64,11 +66,11 @@ std::vector<std::string> skipped_file_warnings(const std::string& config_file,
     const std::vector<std::string> unread =
         environment.list_unread ? environment.list_unread(config_file) : std::vector<std::string>();
     if (!unread.empty()) {
-        warnings.push_back("skipped " + join_first(unread, max_named_files, format::printable) +
-                           format::printable(": only " + config_file + " and the files in " +
-                                             directory + " are read, so move " +
-                                             (unread.size() == 1 ? "it" : "them") +
-                                             " into that directory"));
+        warnings.push_back(
+            "skipped " + join_first(unread, max_named_files, format::printable) +
+            format::printable(fmt::format(
+                ": only {} and the files in {} are read, so move {} into that directory",
+                config_file, directory, unread.size() == 1 ? "it" : "them")));
     }
     return warnings;
 }

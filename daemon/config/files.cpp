@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -22,7 +23,7 @@ constexpr std::size_t max_files = 1000;
 
 Error cannot_read(const std::string& path) {
     const std::error_code error(errno, std::generic_category());
-    return Error{"cannot read " + path + ": " + error.message()};
+    return Error{fmt::format("cannot read {}: {}", path, error.message())};
 }
 
 bool is_config_file_name(std::string_view name) {

@@ -1,5 +1,6 @@
 #include "daemon/config/flags.h"
 
+#include <fmt/format.h>
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
@@ -26,15 +27,15 @@ std::string unknown_argument_error(const std::string& argument,
     // Serf and Consul write long flags with one dash.
     const std::string flag = written.starts_with("--") ? written : "-" + written;
     if (const std::string_view hint = foreign_flag_hint(flag.substr(2)); !hint.empty())
-        return "unknown flag " + written + " (" + std::string(hint) + ")";
+        return fmt::format("unknown flag {} ({})", written, hint);
     std::vector<std::string> flags{"--config",   "--validate", "--version", "--help",
                                    "--scenario", "--nodes",    "--seed",    "--format"};
     for (const Option& option : options) {
         if (option.has_flag()) {
             flags.push_back(option.flag());
         } else if (option.flag() == flag) {
-            return "there is no flag " + written + " (set " + option.full_key() +
-                   " in the file, or " + option.variable() + ")";
+            return fmt::format("there is no flag {} (set {} in the file, or {})", written,
+                               option.full_key(), option.variable());
         }
     }
     const std::string suggestion = format::closest_match(flag, flags);

@@ -1,5 +1,7 @@
 #include "daemon/config/hook_tables.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -68,9 +70,11 @@ public:
         const bool is_unavailable =
             mode == election::Mode::Off || (mode == election::Mode::View && needs_voters);
         if (is_unavailable && (needs_voters || spec_.only == Spec::Only::Leader)) {
-            fail("only", std::string("the hook would never run, because there is no ") +
-                             (needs_voters ? "quorum" : "leader") + " with election.mode = \"" +
-                             (mode == election::Mode::Off ? "off" : "view") + "\"");
+            fail("only",
+                 fmt::format(
+                     "the hook would never run, because there is no {} with election.mode = \"{}\"",
+                     needs_voters ? "quorum" : "leader",
+                     mode == election::Mode::Off ? "off" : "view"));
         }
     }
 
@@ -221,9 +225,9 @@ private:
         for (const auto& [key, pause] :
              {std::pair("batch", spec_.batch), std::pair("debounce", spec_.debounce)}) {
             if (pause >= hooks::max_wait_for_leader) {
-                fail(key, "must be less than " +
-                              format::duration_to_string(hooks::max_wait_for_leader) +
-                              " with only = \"leader\", got " + format::duration_to_string(pause));
+                fail(key, fmt::format("must be less than {} with only = \"leader\", got {}",
+                                      format::duration_to_string(hooks::max_wait_for_leader),
+                                      format::duration_to_string(pause)));
             }
         }
     }
@@ -365,9 +369,8 @@ std::vector<hooks::Spec> parse_hook_tables(const std::vector<ConfigTable>& table
     }
     if (specs.size() > hooks::max_hooks) {
         const Origin& origin = accepted[hooks::max_hooks]->origin;
-        errors.push_back(origin.file + ":" + std::to_string(origin.line) + ": at most " +
-                         std::to_string(hooks::max_hooks) + " hooks are allowed, got " +
-                         std::to_string(specs.size()));
+        errors.push_back(fmt::format("{}:{}: at most {} hooks are allowed, got {}", origin.file,
+                                     origin.line, hooks::max_hooks, specs.size()));
     }
     return specs;
 }

@@ -1,5 +1,7 @@
 #include "daemon/config/keyring_source.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string>
 
@@ -20,16 +22,20 @@ constexpr char file_name[] = "/keyring";
 std::string unused_credential_warning(const swim::Keyring& used, const std::string& file,
                                       const Result<swim::Keyring>& credential) {
     if (!credential) {
-        return credential.error().text + "; the systemd credential is ignored because " + file +
-               " exists (fix or remove the credential)";
+        return fmt::format(
+            "{}; the systemd credential is ignored because {} exists (fix or remove the "
+            "credential)",
+            credential.error().text, file);
     }
     const auto keys = credential->keys();
     const auto missing = std::ranges::count_if(
         keys, [&](const swim::Key& key) { return !std::ranges::contains(used.keys(), key); });
     if (missing == 0)
         return "";
-    return "the systemd credential has " + pluralize(missing, "key", "keys") + " missing from " +
-           file + "; only the keys in that file are used (update or remove the credential)";
+    return fmt::format(
+        "the systemd credential has {} missing from {}; only the keys in that file are used "
+        "(update or remove the credential)",
+        pluralize(static_cast<std::size_t>(missing), "key", "keys"), file);
 }
 
 // Names the file for changes to encrypt_key, and loads it if an earlier run has written it.
@@ -99,10 +105,11 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
                 return {};
             return store::missing_identity_error(data_dir, settings.agent.node.swim.name);
         }
-        return Error{"the last run in " + data_dir +
-                     " encrypted its gossip, but no key is configured and " + file +
-                     " is missing (copy the keyring from another member, or set allow_unencrypted "
-                     "= true to turn encryption off)"};
+        return Error{
+            fmt::format("the last run in {} encrypted its gossip, but no key is configured and {} "
+                        "is missing (copy the keyring from another member, or set "
+                        "allow_unencrypted = true to turn encryption off)",
+                        data_dir, file)};
     }
     Result<swim::Keyring> keyring = environment.read_credential(credential);
     if (!keyring)

@@ -1,5 +1,7 @@
 #include "daemon/config/provide_tables.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -81,10 +83,10 @@ private:
         for (const services::CheckSpec& check : checks) {
             if (check.kind == Attached ||
                 ((check.kind == Tcp || check.kind == Http) && check.port == 0)) {
-                return fail("port",
-                            std::string("must be from 1 to 65535 for check = \"") +
-                                check.kind_name() + "\"" +
-                                (check.kind == Attached ? "" : ", unless it has a check_port"));
+                return fail(
+                    "port",
+                    fmt::format("must be from 1 to 65535 for check = \"{}\"{}", check.kind_name(),
+                                check.kind == Attached ? "" : ", unless it has a check_port"));
             }
         }
     }

@@ -1,5 +1,7 @@
 #include "daemon/config/ring_tables.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -125,18 +127,18 @@ std::vector<ring::RingConfig> parse_ring_tables(const std::vector<ConfigTable>& 
             std::ranges::find_if(rings, [&](const auto& each) { return each.name == ring->name; });
         if (other != rings.end()) {
             const ConfigTable& first = *accepted[static_cast<std::size_t>(other - rings.begin())];
-            errors.push_back(origin_prefix(table.origin) + "ring '" + ring->name +
-                             "': duplicate name (first defined at " +
-                             first.origin.relative_to(table.origin) + ")");
+            errors.push_back(fmt::format("{}ring '{}': duplicate name (first defined at {})",
+                                         origin_prefix(table.origin), ring->name,
+                                         first.origin.relative_to(table.origin)));
             continue;
         }
         rings.push_back(*ring);
         accepted.push_back(&table);
     }
     if (rings.size() > ring::max_rings) {
-        errors.push_back(origin_prefix(accepted[ring::max_rings]->origin) + "at most " +
-                         std::to_string(ring::max_rings) + " rings are allowed, got " +
-                         std::to_string(rings.size()));
+        errors.push_back(fmt::format("{}at most {} rings are allowed, got {}",
+                                     origin_prefix(accepted[ring::max_rings]->origin),
+                                     ring::max_rings, rings.size()));
     }
     return rings;
 }

@@ -1,5 +1,6 @@
 #include "daemon/config/secret_files.h"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -64,8 +65,9 @@ std::vector<std::string> exposed_file_warnings(const std::vector<std::string>& s
                 ? "it has a hook with `user`, so it must stay root's: move the secret to another "
                   "file, which the hook's command reads itself"
                 : "make the agent's user its owner, and give it the mode 0400";
-        warnings.push_back(format::printable(path + " has a secret, and other users can read it (" +
-                                             os::advice_for_root(path, advice) + ")"));
+        warnings.push_back(
+            format::printable(fmt::format("{} has a secret, and other users can read it ({})", path,
+                                          os::advice_for_root(path, advice))));
     }
     return warnings;
 }

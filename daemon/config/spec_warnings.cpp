@@ -1,5 +1,7 @@
 #include "daemon/config/spec_warnings.h"
 
+#include <fmt/format.h>
+
 #include <cerrno>
 
 #include "agent/platform/format/filter_warnings.h"
@@ -40,7 +42,7 @@ std::string program_problem(const std::string& program, const std::string& searc
     const char* const problem = error != ENOENT          ? "is not executable"
                                 : !program.contains('/') ? "is not in PATH"
                                                          : "does not exist";
-    return "the program '" + program + "' " + problem;
+    return fmt::format("the program '{}' {}", program, problem);
 }
 
 }  // namespace
@@ -48,13 +50,13 @@ std::string program_problem(const std::string& program, const std::string& searc
 void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& warnings) {
     for (const std::string& filter : hooks::EventSet::split(spec.on_text))
         if (const std::string problem = format::event_list_warning(filter); !problem.empty())
-            warnings.push_back("hook '" + spec.name + "': " + problem);
+            warnings.push_back(fmt::format("hook '{}': {}", spec.name, problem));
 }
 
 void warn_about_regexes(const hooks::Spec& spec, std::vector<std::string>& warnings) {
     const auto add = [&](const std::string& key, const std::string& problem) {
         if (!problem.empty())
-            warnings.push_back("hook '" + spec.name + "': " + key + ": " + problem);
+            warnings.push_back(fmt::format("hook '{}': {}: {}", spec.name, key, problem));
     };
     add("member", format::member_regex_warning(spec.member));
     for (const auto& [tag, regex] : spec.tags)
@@ -68,7 +70,7 @@ void warn_about_program(const hooks::Spec& spec, const Environment& environment,
         own != spec.environment.end() ? own->second : inherited_search_path(environment);
     const std::string problem = program_problem(program_of(spec), search_path, environment);
     if (!problem.empty())
-        warnings.push_back("hook '" + spec.name + "': " + problem);
+        warnings.push_back(fmt::format("hook '{}': {}", spec.name, problem));
 }
 
 void warn_about_program(const services::Spec& spec, const Environment& environment,
@@ -84,18 +86,20 @@ void warn_about_program(const services::Spec& spec, const Environment& environme
         const std::string prefix = "health check of '" + spec.name.to_string() + "': ";
         if (!problem.empty())
             warnings.push_back(prefix + problem);
-        if (!check.ca_file.empty() && environment.exists && !environment.exists(check.ca_file))
-            warnings.push_back(prefix + "cannot find the ca_file '" + check.ca_file + "'");
+        if (!check.ca_file.empty() && environment.exists && !environment.exists(check.ca_file)) {
+            warnings.push_back(
+                fmt::format("{}cannot find the ca_file '{}'", prefix, check.ca_file));
+        }
     }
 }
 
 void warn_about_address(const services::Spec& spec, const Endpoint& bind,
                         std::vector<std::string>& warnings) {
     if (spec.address.is_loopback() && !bind.is_loopback()) {
-        warnings.push_back("provide '" + spec.name.to_string() + "': the address " +
-                           spec.address.ip_text() +
-                           " sends clients on other hosts to their own host (to run only the check "
-                           "on loopback, use check_address)");
+        warnings.push_back(
+            fmt::format("provide '{}': the address {} sends clients on other hosts to their own "
+                        "host (to run only the check on loopback, use check_address)",
+                        spec.name.to_string(), spec.address.ip_text()));
     }
 }
 

@@ -113,8 +113,9 @@ void TableReader::read_duration(std::string_view key, Duration& target, Duration
     if (!duration)
         return fail(key, duration.error().text);
     if (*duration < min || *duration > max) {
-        return fail(key, "must be from " + format::duration_to_string(min) + " to " +
-                             format::duration_to_string(max) + ", got '" + values->front() + "'");
+        return fail(key,
+                    fmt::format("must be from {} to {}, got '{}'", format::duration_to_string(min),
+                                format::duration_to_string(max), values->front()));
     }
     target = *duration;
 }

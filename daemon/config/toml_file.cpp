@@ -322,7 +322,7 @@ private:
                 const std::string name =
                     option.value.is_secret ? "a name" : "the name '" + std::string(key.str()) + "'";
                 return fail(static_cast<unsigned>(key.source().begin.line),
-                            option.full_key() + ": " + name + " must not contain '='");
+                            fmt::format("{}: {} must not contain '='", option.full_key(), name));
             }
         }
         if (option.value.kind == ValueKind::Command && node.as_string() != nullptr &&
@@ -330,21 +330,21 @@ private:
                 std::string_view::npos) {
             const char* const with_shell =
                 option.section == "hook" ? "use shell" : R"(["sh", "-c", "COMMAND"])";
-            return fail(line, option.full_key() +
-                                  ": one string is not split into arguments (write a list such as "
-                                  "[\"PROGRAM\", \"ARGUMENT\"], or " +
-                                  with_shell + ")");
+            return fail(line, fmt::format("{}: one string is not split into arguments (write a "
+                                          "list such as [\"PROGRAM\", \"ARGUMENT\"], or {})",
+                                          option.full_key(), with_shell));
         }
         std::optional<std::vector<std::string>> values = as_text(node, option.value, source_);
         if (!values && fail_element(option, node))
             return;
         if (const auto text = as_scalar(node, source_);
             !values && text && option.value.kind == ValueKind::Switch) {
-            return fail(line, option.full_key() + ": must be true or false, got '" + *text + "'");
+            return fail(
+                line, fmt::format("{}: must be true or false, got '{}'", option.full_key(), *text));
         }
         if (!values) {
-            return fail(line, option.full_key() + " must be " + expected_type(option.value.kind) +
-                                  ", not " + actual_type(node));
+            return fail(line, fmt::format("{} must be {}, not {}", option.full_key(),
+                                          expected_type(option.value.kind), actual_type(node)));
         }
         if (option.key == "tag" && node.is_array()) {
             for (const std::string& pair : *values)
@@ -412,8 +412,10 @@ private:
             tables != nullptr && std::ranges::all_of(*tables, [](const auto& each) {
                 return each.as_table() != nullptr;
             });
-        if (!are_tables)
-            return fail(line, section + " must be an array of tables (write [[" + section + "]])");
+        if (!are_tables) {
+            return fail(line, fmt::format("{} must be an array of tables (write [[{}]])", section,
+                                          section));
+        }
         for (const toml::node& table : *tables) {
             if (errors_.size() >= max_file_errors)
                 return;
@@ -437,13 +439,13 @@ private:
     // Returns the error for an unknown key, with a suggestion if there is one.
     std::string unknown_key_error(std::string_view section, std::string_view key) const {
         const std::string where = section.empty() ? "" : " in [" + std::string(section) + "]";
-        const std::string text = "unknown key '" + std::string(key) + "'" + where;
+        const std::string text = fmt::format("unknown key '{}'{}", key, where);
         if (section == "service" ? find_option(provide_options(), "provide", key) != nullptr
                                  : section.empty() && key == "services") {
             return text + provide_hint;
         }
         if (section == "provide.checks" && (key == "port" || key == "address"))
-            return text + " (did you mean 'check_" + std::string(key) + "'?)";
+            return fmt::format("{} (did you mean 'check_{}'?)", text, key);
         if (section == "provide.checks" &&
             find_option(provide_options(), "provide", key) != nullptr) {
             return text + " (it belongs in [[provide]], before the first [[provide.checks]])";
@@ -468,7 +470,7 @@ private:
         }
         const std::string suggestion = format::closest_match(key, candidates);
         if (!suggestion.empty())
-            return text + " (did you mean '" + suggestion + "'?)";
+            return fmt::format("{} (did you mean '{}'?)", text, suggestion);
         return find_option(*file_options_, "", key) != nullptr ? text + top_hint : text;
     }
 

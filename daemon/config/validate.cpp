@@ -1,5 +1,7 @@
 #include "daemon/config/validate.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/core/election/gossip_hints.h"
@@ -85,9 +87,9 @@ private:
         if (are_both_ips && s.agent.advertise->is_ipv4() != s.agent.bind.is_ipv4() &&
             !is_dual_stack) {
             fail("advertise", "bind",
-                 "the advertise address " + s.agent.advertise->to_string() +
-                     " and the bind address " + s.agent.bind.to_string() +
-                     " must both be IPv4 or both be IPv6");
+                 fmt::format("the advertise address {} and the bind address {} must both be IPv4 "
+                             "or both be IPv6",
+                             s.agent.advertise->to_string(), s.agent.bind.to_string()));
         }
     }
 
@@ -120,7 +122,7 @@ private:
     void check_storage() {
         if (settings_.ephemeral && !settings_.agent.data_dir.empty()) {
             fail("ephemeral", "data_dir",
-                 name("ephemeral") + " and " + name("data_dir") + " cannot be combined");
+                 fmt::format("{} and {} cannot be combined", name("ephemeral"), name("data_dir")));
         }
     }
 
@@ -128,7 +130,7 @@ private:
         if (!settings_.agent.keyring_file.empty() && !settings_.uses_encrypt_key &&
             origin_of("encrypt_key").source != Source::Default) {
             fail("encrypt_key", "keyring",
-                 name("encrypt_key") + " and " + name("keyring") + " cannot be combined");
+                 fmt::format("{} and {} cannot be combined", name("encrypt_key"), name("keyring")));
         }
     }
 
@@ -136,10 +138,10 @@ private:
         const swim::Config& c = settings_.agent.node.swim;
         if (c.probe_interval > Duration::zero() && c.probe_timeout >= c.probe_interval) {
             fail("swim.probe_timeout", "swim.probe_interval",
-                 "probe_timeout (" + format::duration_to_string(c.probe_timeout) +
-                     ") must be shorter than probe_interval (" +
-                     format::duration_to_string(c.probe_interval) +
-                     ") to leave time for indirect probes");
+                 fmt::format("probe_timeout ({}) must be shorter than probe_interval ({}) to leave "
+                             "time for indirect probes",
+                             format::duration_to_string(c.probe_timeout),
+                             format::duration_to_string(c.probe_interval)));
         }
         require_positive("swim.probe_timeout", c.probe_timeout);
         require_positive("swim.tcp_timeout", c.tcp_timeout);
@@ -156,9 +158,9 @@ private:
         }
         if (c.retry_first > c.retry_max) {
             fail("cluster.retry_first", "cluster.retry_max",
-                 "retry_first (" + format::duration_to_string(c.retry_first) +
-                     ") must not be longer than retry_max (" +
-                     format::duration_to_string(c.retry_max) + ")");
+                 fmt::format("retry_first ({}) must not be longer than retry_max ({})",
+                             format::duration_to_string(c.retry_first),
+                             format::duration_to_string(c.retry_max)));
         }
         require_positive("cluster.reap_interval", c.reap_interval);
         require_positive("cluster.retry_first", c.retry_first);
@@ -180,10 +182,11 @@ private:
                      std::string(e.mode == election::Mode::View ? "view" : "off") + "\"");
         }
         if (e.candidate && settings_.agent.node.swim.name.size() > election::max_name) {
-            fail("voter", "node",
-                 "a voter's name must be at most " + std::to_string(election::max_name) +
-                     " bytes, but '" + settings_.agent.node.swim.name + "' has " +
-                     std::to_string(settings_.agent.node.swim.name.size()) + " (see --node)");
+            fail(
+                "voter", "node",
+                fmt::format("a voter's name must be at most {} bytes, but '{}' has {} (see --node)",
+                            election::max_name, settings_.agent.node.swim.name,
+                            settings_.agent.node.swim.name.size()));
         }
         if (e.expect != 0 && !e.list.empty())
             fail("expect", "election.voters", "expect and election.voters cannot be combined");

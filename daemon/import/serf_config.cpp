@@ -1,5 +1,6 @@
 #include "daemon/import/serf_config.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <sstream>
@@ -40,8 +41,8 @@ Result<SerfJson> parse_serf_json(const std::string& name, const std::string& byt
         stream >> parsed;
     } catch (const SerfJson::parse_error& error) {
         const std::string_view read = std::string_view(text).substr(0, error.byte);
-        return Error{name + ":" + std::to_string(1 + std::ranges::count(read, '\n')) +
-                     ": invalid JSON (" + json_error_cause(text, read) + ")"};
+        return Error{fmt::format("{}:{}: invalid JSON ({})", name,
+                                 1 + std::ranges::count(read, '\n'), json_error_cause(text, read))};
     } catch (const SerfJson::out_of_range&) {
         return Error{name + ": invalid JSON (a number is too large)"};
     }
@@ -173,8 +174,10 @@ private:
     void read_key(const std::string& path, const std::string& written, const SerfJson& json) {
         const std::string key = ascii::lowercase(written);  // Serf ignores case
         const auto known = serf_keys().find(key);
-        if (known == serf_keys().end())
-            return fail(path, "unknown Serf key '" + written + "'" + serf_key_suggestion(key));
+        if (known == serf_keys().end()) {
+            return fail(path,
+                        fmt::format("unknown Serf key '{}'{}", written, serf_key_suggestion(key)));
+        }
         if (json.is_null())
             return;
         const Result<SerfValue> value = to_serf_value(known->second.kind, json);

@@ -1,5 +1,7 @@
 #include "daemon/import/serf_limits.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -77,9 +79,9 @@ private:
         if (port.empty() || port.front() == '+')
             port.replace(0, 1, "0");
         if (ascii::is_letter(port.front())) {
-            note(key, "changed the port to " + std::to_string(usual_port) +
-                          ", because musterd does not look up service names: set the number of '" +
-                          port + "'");
+            note(key, fmt::format("changed the port to {}, because musterd does not look up "
+                                  "service names: set the number of '{}'",
+                                  usual_port, port));
             port = std::to_string(usual_port);
         }
         const bool needs_brackets = host.contains(':');
@@ -130,8 +132,9 @@ private:
             return;
         }
         const std::string loopback = "127.0.0.1:" + std::to_string(rpc->endpoint.port());
-        note("rpc_addr", "changed to " + loopback + ", because musterd requires a token on " +
-                             rpc->to_string() + ": set rpc_auth to serve other hosts");
+        note("rpc_addr", fmt::format("changed to {}, because musterd requires a token on {}: set "
+                                     "rpc_auth to serve other hosts",
+                                     loopback, rpc->to_string()));
         config_.values["rpc_addr"] = loopback;
     }
 
@@ -189,9 +192,9 @@ private:
             const bool is_reserved = tag.first == cluster::muster_tag_name;
             if (!is_reserved && !tag.first.empty() && !tag.first.contains('='))
                 return false;
-            note("tags", "'" + tag.first + "' was not imported: " +
-                             (is_reserved ? "the name is reserved for musterd itself"
-                                          : "a name must not be empty or contain '='"));
+            note("tags", fmt::format("'{}' was not imported: {}", tag.first,
+                                     is_reserved ? "the name is reserved for musterd itself"
+                                                 : "a name must not be empty or contain '='"));
             return true;
         });
         const Bytes muster_tag = election::longest_candidate_tag(/*candidate=*/false);
@@ -236,8 +239,9 @@ private:
                 std::clamp(*number, static_cast<std::int64_t>(option.value.min),
                            static_cast<std::int64_t>(option.value.max));
             if (fitted != *number) {
-                note(key, "changed from " + std::to_string(*number) + " to " +
-                              std::to_string(fitted) + ", the nearest value that musterd allows");
+                note(key,
+                     fmt::format("changed from {} to {}, the nearest value that musterd allows",
+                                 *number, fitted));
             }
             *number = fitted;
         }

@@ -1,6 +1,7 @@
 #include "swim/base/endpoint.h"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -24,8 +25,8 @@ Error bad_address(std::string_view text) {
 }
 
 Error bad_port(std::string_view port, std::string_view text) {
-    return {"'" + std::string(port) + "' in '" + std::string(text) +
-            "' is not a port (a number from 0 to 65535 is expected)"};
+    return {fmt::format("'{}' in '{}' is not a port (a number from 0 to 65535 is expected)", port,
+                        text)};
 }
 
 }  // namespace

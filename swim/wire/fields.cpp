@@ -1,5 +1,7 @@
 #include "swim/wire/fields.h"
 
+#include <fmt/format.h>
+
 namespace muster::swim {
 
 bool FieldError::fail_in(BytesView name) {
@@ -10,8 +12,7 @@ bool FieldError::fail_in(BytesView name) {
 bool FieldError::within(std::size_t count, std::size_t limit) {
     if (count <= limit)
         return true;
-    reason =
-        "expected at most " + std::to_string(limit) + " entries, found " + std::to_string(count);
+    reason = fmt::format("expected at most {} entries, found {}", limit, count);
     return false;
 }
 

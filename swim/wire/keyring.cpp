@@ -1,5 +1,7 @@
 #include "swim/wire/keyring.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -73,7 +75,7 @@ Result<Keyring> read_bare_keys(std::string_view text) {
         if (!result && number == 1)
             break;
         if (!result)
-            return Error{"the keyring: key " + std::to_string(number) + ": " + result.error().text};
+            return Error{fmt::format("the keyring: key {}: {}", number, result.error().text)};
         begin = text.find_first_not_of(space, end);
     }
     if (ring.empty()) {

@@ -1,5 +1,7 @@
 #include "swim/wire/lzw.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -182,10 +184,8 @@ Result<void> decode(BytesView compressed, std::size_t limit, Bytes& out) {
             next = end_code;
             continue;
         }
-        if (code > next) {
-            return Error{"LZW: code " + std::to_string(code) + " exceeds the highest valid code " +
-                         std::to_string(next)};
-        }
+        if (code > next)
+            return Error{fmt::format("LZW: code {} exceeds the highest valid code {}", code, next)};
         // An encoder may continue with a full table instead of clearing it. No entries are added
         // then.
         if (next < table_size)

@@ -1,5 +1,6 @@
 #include "swim/wire/msgpack.h"
 
+#include <fmt/format.h>
 #include <bit>
 #include <msgpack/pack.hpp>
 
@@ -165,8 +166,8 @@ std::string MsgpackReader::reason() const {
     MUSTER_ASSERT(failed_);
     MsgpackHead head;
     const bool has_head = !truncated_ && read_head(bytes_.substr(position_), head);
-    return std::string("expected ") + expected_ + ", found " +
-           (has_head ? describe(head) : "the end of the input");
+    return fmt::format("expected {}, found {}", expected_,
+                       has_head ? describe(head) : "the end of the input");
 }
 
 bool MsgpackReader::fail(const char* expected) {

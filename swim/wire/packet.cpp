@@ -1,5 +1,7 @@
 #include "swim/wire/packet.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <list>
 #include <utility>
@@ -169,8 +171,8 @@ void PacketReader::decode_compound(BytesView body, std::size_t depth) {
     for (std::size_t i = 0; i < count; ++i) {
         const std::size_t size = read_big_endian(sizes.substr(2 * i, 2));
         if (size > parts.size()) {
-            add_error(RejectReason::Compound, "compound: " + std::to_string(count - i) + " of " +
-                                                  std::to_string(count) + " parts are truncated");
+            add_error(RejectReason::Compound,
+                      fmt::format("compound: {} of {} parts are truncated", count - i, count));
             return;
         }
         dispatch(parts.substr(0, size), depth);

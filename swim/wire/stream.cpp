@@ -1,5 +1,7 @@
 #include "swim/wire/stream.h"
 
+#include <fmt/format.h>
+
 #include <optional>
 #include <utility>
 
@@ -14,8 +16,7 @@ namespace {
 Result<void> check_limit(const char* field, std::int64_t value, std::size_t limit) {
     if (value >= 0 && static_cast<std::uint64_t>(value) <= limit)
         return {};
-    return Error{std::string(field) + ": expected 0 to " + std::to_string(limit) + ", found " +
-                 std::to_string(value)};
+    return Error{fmt::format("{}: expected 0 to {}, found {}", field, limit, value)};
 }
 
 }  // namespace
@@ -139,9 +140,10 @@ bool StreamDecoder::State::scan_body(const char* what) {
                  std::string(what) + ": expected msgpack, found the reserved byte 0xC1");
             return false;
         case MsgpackScanner::Progress::TooLong:
-            fail(RejectReason::Body, std::string(what) + ": expected a stream of at most " +
-                                         std::to_string(max_stream_size) +
-                                         " bytes, found a larger declared size");
+            fail(RejectReason::Body,
+                 fmt::format(
+                     "{}: expected a stream of at most {} bytes, found a larger declared size",
+                     what, max_stream_size));
             return false;
     }
     return false;
@@ -251,8 +253,8 @@ void StreamDecoder::State::parse_raw() {
     for (std::size_t i = 0; i < nodes_complete; ++i) {
         auto node = read_body<NodeState>(in);
         if (!node) {
-            fail(RejectReason::Body, "pushPull: node " + std::to_string(i + 1) + " of " +
-                                         std::to_string(nodes_complete) + ": " + node.error().text);
+            fail(RejectReason::Body, fmt::format("pushPull: node {} of {}: {}", i + 1,
+                                                 nodes_complete, node.error().text));
             return;
         }
         push_pull.nodes.push_back(*node);

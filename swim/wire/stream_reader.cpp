@@ -1,5 +1,7 @@
 #include "swim/wire/stream_reader.h"
 
+#include <fmt/format.h>
+
 #include "swim/base/byte_order.h"
 
 namespace muster::swim {
@@ -76,9 +78,8 @@ StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
     const std::size_t length = frame_length(header);
     if (length < min_frame_size || length > max_sealed_stream) {
         return fail(RejectReason::Decrypt,
-                    "the encrypted stream: expected a length of " + std::to_string(min_frame_size) +
-                        " to " + std::to_string(max_sealed_stream) + ", found " +
-                        std::to_string(length),
+                    fmt::format("the encrypted stream: expected a length of {} to {}, found {}",
+                                min_frame_size, max_sealed_stream, length),
                     /*outer=*/true);
     }
     if (buffer_.size() - sealed_stream_header < length)
@@ -115,10 +116,10 @@ StreamReader::Progress StreamReader::parse_unsealed() {
     const std::size_t length = frame_length(BytesView(buffer_).substr(0, sealed_stream_header));
     const std::size_t limit = from_ == From::Dialer ? max_unsealed_request : max_unsealed_response;
     if (length > limit) {
-        return fail(RejectReason::Body,
-                    "the unsealed stream: expected at most " + std::to_string(limit) +
-                        " bytes, found " + std::to_string(length),
-                    /*outer=*/false);
+        return fail(
+            RejectReason::Body,
+            fmt::format("the unsealed stream: expected at most {} bytes, found {}", limit, length),
+            /*outer=*/false);
     }
     if (buffer_.size() - sealed_stream_header < length)
         return Progress::More;

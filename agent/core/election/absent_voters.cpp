@@ -1,5 +1,7 @@
 #include "agent/core/election/absent_voters.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/core/election/short_name.h"
@@ -59,8 +61,10 @@ std::string describe_earlier_set(const HardState& state, const GossipHints& hint
     std::string remedy = down.empty() ? "" : prune_command(down);
     if (down.size() < all.size())
         remedy += (down.empty() ? "" : ", and ") + std::string(reset_spares);
-    return "waiting for the earlier voters or spares that this host lists: " + join(all) +
-           " (start the voters; if all are lost permanently, run " + remedy + ")";
+    return fmt::format(
+        "waiting for the earlier voters or spares that this host lists: {} (start the voters; if "
+        "all are lost permanently, run {})",
+        join(all), remedy);
 }
 
 bool are_all_voters_wiped(const HardState& state, const GossipHints& hints) {
@@ -100,16 +104,16 @@ std::vector<Bytes> AbsentVoters::names(const GossipHints& hints) const {
 std::string AbsentVoters::describe(const GossipHints& hints) const {
     const std::vector<Bytes> absent = names(hints);
     const MemberHint& lister = *hints.find(listed_by_.at(absent.front()));
-    const std::string text = "waiting for the earlier voters or spares that " + lister.name +
-                             " lists: " + join(absent) + " (start them" +
-                             (lister.alive ? "" : " or " + lister.name) +
-                             ", and if no voter is left, run " + reset_spares;
+    const std::string text = fmt::format(
+        "waiting for the earlier voters or spares that {} lists: {} (start them{}, and if no voter "
+        "is left, run {}",
+        lister.name, join(absent), lister.alive ? "" : " or " + lister.name, reset_spares);
     if (lister.alive) {
-        return text + "; if they are lost permanently, run " + prune_command(absent) + " on " +
-               lister.name + ")";
+        return fmt::format("{}; if they are lost permanently, run {} on {})", text,
+                           prune_command(absent), lister.name);
     }
-    return text + "; if all are lost permanently, run `muster force-leave " +
-           shell_argument(lister.name, "--prune") + "`)";
+    return fmt::format("{}; if all are lost permanently, run `muster force-leave {}`)", text,
+                       shell_argument(lister.name, "--prune"));
 }
 
 Bytes AbsentVoters::save() const {

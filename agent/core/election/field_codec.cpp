@@ -1,5 +1,7 @@
 #include "agent/core/election/field_codec.h"
 
+#include <fmt/format.h>
+
 namespace muster::election {
 
 using swim::MsgpackReader;
@@ -97,7 +99,7 @@ void FieldReader::rest(Bytes& entries, std::uint8_t& count) const {
 
 void FieldReader::fail(const char* key, const char* reason) {
     if (error_.empty())
-        error_ = *key == '\0' ? reason : std::string("field ") + key + ": " + reason;
+        error_ = *key == '\0' ? reason : fmt::format("field {}: {}", key, reason);
 }
 
 }  // namespace muster::election

@@ -1,5 +1,7 @@
 #include "agent/core/election/status_report.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -91,9 +93,9 @@ void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
     } else if (status.reachable >= status.needed && some_may_lead) {
         status.reason = "an election is in progress";
     } else {
-        status.reason = std::to_string(status.reachable) + " of " +
-                        std::to_string(record.voters.size()) + " voters reachable" +
-                        (some_may_lead ? "" : ", and none of them can lead (priority 0)");
+        status.reason =
+            fmt::format("{} of {} voters reachable{}", status.reachable, record.voters.size(),
+                        some_may_lead ? "" : ", and none of them can lead (priority 0)");
         // A node that is not voting sends no pre-votes, so it cannot tell who is missing.
         for (const LeaderStatus::VoterStatus& each : status.voters)
             if (!each.reachable && context.can_vote)

@@ -1,5 +1,7 @@
 #include "agent/core/node/deferred_events.h"
 
+#include <fmt/format.h>
+
 #include <string>
 #include <utility>
 
@@ -17,9 +19,9 @@ Result<void> DeferredEvents::send(TimePoint now, RequestId request, BytesView na
         return message.error();
     if (events_.size() >= max_events) {
         const auto wait = std::chrono::ceil<std::chrono::milliseconds>(max_wait).count();
-        return Error{"too many user events: " + std::to_string(max_events) +
-                     " are waiting for this agent to join its cluster; wait " +
-                     std::to_string(wait) + " ms"};
+        return Error{fmt::format(
+            "too many user events: {} are waiting for this agent to join its cluster; wait {} ms",
+            max_events, wait)};
     }
     events_.push_back({request, Bytes(name), Bytes(payload), coalesce});
     return {};

@@ -1,5 +1,7 @@
 #include "agent/core/node/internal_responder.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -68,9 +70,9 @@ void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
                                   : ring_response(now, rings, due.query.payload);
         if (auto result = cluster_.respond(now, due.query.handle, payload, cluster_out); !result) {
             cluster_out.notices.push_back(
-                {Notice::Level::Debug, "response to query " + due.query.name + " from " +
-                                           due.query.source +
-                                           " was not sent: " + result.error().text});
+                {Notice::Level::Debug,
+                 fmt::format("response to query {} from {} was not sent: {}", due.query.name,
+                             due.query.source, result.error().text)});
         }
     }
 }

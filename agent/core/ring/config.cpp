@@ -1,5 +1,7 @@
 #include "agent/core/ring/config.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/core/cluster/tags/service_tag.h"
@@ -11,10 +13,8 @@ namespace {
 
 Result<void> parse_number(const std::string& text, std::uint32_t max, std::uint32_t& out) {
     const std::uint32_t number = parse_integer<std::uint32_t>(text).value_or(0);
-    if (number < 1 || number > max) {
-        return Error{"'" + text + "' is not valid (use an integer from 1 to " +
-                     std::to_string(max) + ")"};
-    }
+    if (number < 1 || number > max)
+        return Error{fmt::format("'{}' is not valid (use an integer from 1 to {})", text, max)};
     out = number;
     return {};
 }
@@ -22,8 +22,9 @@ Result<void> parse_number(const std::string& text, std::uint32_t max, std::uint3
 Result<void> parse_name(const std::string& text, Bytes& out) {
     if (text.empty() || text.size() > max_ring_name_size ||
         !ascii::has_only(text, ascii::is_alphanumeric, "-_.")) {
-        return Error{"'" + text + "' is not valid (use 1 to " + std::to_string(max_ring_name_size) +
-                     " ASCII letters, digits, '-', '_' or '.')"};
+        return Error{
+            fmt::format("'{}' is not valid (use 1 to {} ASCII letters, digits, '-', '_' or '.')",
+                        text, max_ring_name_size)};
     }
     out = text;
     return {};
@@ -135,7 +136,7 @@ Result<RingConfig> parse_config(const RawRingConfig& text, std::string_view* inv
     if (!parse.result) {
         if (invalid_key != nullptr)
             *invalid_key = parse.failed_key;
-        return Error{"ring '" + *text.name + "': " + parse.result.error().text};
+        return Error{fmt::format("ring '{}': {}", *text.name, parse.result.error().text)};
     }
     if (config.placement.algorithm == Algorithm::Rendezvous)
         config.placement.vnodes = 0;

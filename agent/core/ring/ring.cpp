@@ -1,5 +1,7 @@
 #include "agent/core/ring/ring.h"
 
+#include <fmt/format.h>
+
 #include <map>
 #include <string>
 #include <utility>
@@ -17,14 +19,15 @@ bool has_points(const MemberSet& set) {
 Result<void> check_limits(const MemberSet& set) {
     const std::size_t members = set.members().size();
     if (members > max_members) {
-        return Error{"the ring would have " + std::to_string(members) + " members, more than " +
-                     std::to_string(max_members) + ": add a filter"};
+        return Error{fmt::format("the ring would have {} members, more than {}: add a filter",
+                                 members, max_members)};
     }
     const std::uint64_t points = count_points(set);
     if (points > max_points) {
-        return Error{"the ring would have " + std::to_string(points) + " points, more than " +
-                     std::to_string(max_points) +
-                     ": lower the member weights, or lower vnodes on every host"};
+        return Error{
+            fmt::format("the ring would have {} points, more than {}: lower the member weights, or "
+                        "lower vnodes on every host",
+                        points, max_points)};
     }
     return {};
 }

@@ -1,5 +1,7 @@
 #include "agent/features/data/publisher.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace muster::data {
@@ -18,9 +20,10 @@ VersionedValues values_or_none(BytesView section) {
 Result<void> check_size(std::size_t size) {
     if (size <= max_document_size)
         return {};
-    return Error{"this member's data and service descriptions would exceed the limit of " +
-                 std::to_string(max_document_size) + " bytes by " +
-                 std::to_string(size - max_document_size) + ": shorten or delete some values"};
+    return Error{
+        fmt::format("this member's data and service descriptions would exceed the limit of {} "
+                    "bytes by {}: shorten or delete some values",
+                    max_document_size, size - max_document_size)};
 }
 
 Publisher::Publisher(Bytes saved) {

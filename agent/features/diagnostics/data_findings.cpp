@@ -1,5 +1,7 @@
 #include "agent/features/diagnostics/data_findings.h"
 
+#include <fmt/format.h>
+
 #include "agent/features/events/log_lines.h"
 #include "agent/platform/format/escape.h"
 #include "swim/base/lists.h"
@@ -73,12 +75,13 @@ void diagnose(const DataFacts& facts, Report& out) {
                  "check the disk of the data directory, and repeat the muster data command"});
     }
     if (const auto& [owner, keys] = facts.inherited; !keys.empty()) {
-        out.add({"this agent publishes data that was set on " + events::quote_name(owner),
-                 "its data directory was copied or its name has changed, and it still has " +
-                     pluralize(keys.size(), "key", "keys") + " from then, such as " +
-                     events::quote_name(*keys.begin()),
-                 "run muster data set for each key that belongs to this host, even with the same "
-                 "value, and muster data remove for the others"});
+        out.add(
+            {"this agent publishes data that was set on " + events::quote_name(owner),
+             fmt::format("its data directory was copied or its name has changed, and it still has "
+                         "{} from then, such as {}",
+                         pluralize(keys.size(), "key", "keys"), events::quote_name(*keys.begin())),
+             "run muster data set for each key that belongs to this host, even with the same "
+             "value, and muster data remove for the others"});
     }
     check_data_fetches(facts, out);
     check_data_limit(facts.status, out);

@@ -1,5 +1,7 @@
 #include "agent/features/diagnostics/doctor.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/features/events/log_lines.h"
@@ -33,24 +35,22 @@ constexpr char wan_advice[] =
 std::string nat_advice(const Facts& facts) {
     if (!facts.is_behind_nat)
         return "";
-    return "this host does not have the address " + facts.advertise.ip_text() +
-           ", so correct `advertise` unless a NAT forwards it; if this agent was restarted in a "
-           "bridged container, stale conntrack entries may send UDP to the old container: run "
-           "conntrack -D -p udp --dport " +
-           std::to_string(facts.advertise.port()) +
-           " on the container's host, or use the host's network; otherwise ";
+    return fmt::format(
+        "this host does not have the address {}, so correct `advertise` unless a NAT forwards it; "
+        "if this agent was restarted in a bridged container, stale conntrack entries may send UDP "
+        "to the old container: run conntrack -D -p udp --dport {} on the container's host, or use "
+        "the host's network; otherwise ",
+        facts.advertise.ip_text(), facts.advertise.port());
 }
 
 void check_connectivity(const Facts& facts, Report& out) {
     const std::string removal = facts.is_enrolled ? "evict" : "force-leave";
-    const std::string advice =
-        nat_advice(facts) +
-        "check for a network partition (run muster reachability here and on another host); "
-        "run muster join ADDRESS if all hosts have new addresses; run muster " +
-        removal +
-        " for each member that is gone permanently, but look at "
-        "muster services first, because instances that still accept connections get traffic "
-        "until then";
+    const std::string advice = fmt::format(
+        "{}check for a network partition (run muster reachability here and on another host); run "
+        "muster join ADDRESS if all hosts have new addresses; run muster {} for each member that "
+        "is gone permanently, but look at muster services first, because instances that still "
+        "accept connections get traffic until then",
+        nat_advice(facts), removal);
     if (facts.missing_since) {
         out.warn(Rank::Partition, *facts.missing_since);
         out.add(
@@ -160,20 +160,18 @@ void check_udp(const Facts& facts, Report& out) {
     if (paths.responded >= std::min(paths.others, min_responders) &&
         2 * paths.streamed > paths.responded) {
         out.add({"UDP probes fail, but TCP works",
-                 std::to_string(paths.streamed) + " of " +
-                     pluralize(paths.responded, "member", "members") +
-                     " answered recent probes only over TCP",
-                 nat_advice(facts) + "open UDP port " + std::to_string(facts.bind.port()) +
-                     " in both directions on all hosts, check the MTU, and check that other "
-                     "members can reach " +
-                     facts.advertise.plain().to_string() +
-                     " (behind NAT, set `advertise` or --advertise)"});
+                 fmt::format("{} of {} answered recent probes only over TCP", paths.streamed,
+                             pluralize(paths.responded, "member", "members")),
+                 fmt::format(
+                     "{}open UDP port {} in both directions on all hosts, check the MTU, and check "
+                     "that other members can reach {} (behind NAT, set `advertise` or --advertise)",
+                     nat_advice(facts), facts.bind.port(), facts.advertise.plain().to_string())});
     } else if (!paths.cut.empty()) {
         out.add({"this agent cannot reach " + member_names(paths.cut) + " directly",
                  "for over a minute, probes were answered only through other members or over TCP",
-                 nat_advice(facts) +
-                     "check the routes and firewall rules between these hosts, and open port " +
-                     std::to_string(facts.bind.port()) + " for UDP and TCP in both directions"});
+                 fmt::format("{}check the routes and firewall rules between these hosts, and open "
+                             "port {} for UDP and TCP in both directions",
+                             nat_advice(facts), facts.bind.port())});
     }
 }
 
@@ -193,9 +191,8 @@ void check_mtu(const Facts& facts, Report& out) {
     const std::size_t budget =
         loss.lost_size > fits_ipv6_minimum ? fits_ipv6_minimum : loss.delivered_size;
     out.add({"large UDP packets are lost, so gossip often needs repair",
-             events::quote_name(loss.peer) + " answered every ping of " +
-                 std::to_string(loss.delivered_size) + " bytes and none of " +
-                 std::to_string(loss.lost_size),
+             fmt::format("{} answered every ping of {} bytes and none of {}",
+                         events::quote_name(loss.peer), loss.delivered_size, loss.lost_size),
              "set `swim.packet_budget = " + std::to_string(budget) +
                  "` on all hosts and restart them, or let IP fragments and ICMP pass on the path "
                  "with the small MTU"});
@@ -206,9 +203,9 @@ void check_mtu(const Facts& facts, Report& out) {
 void check_receive_buffer(const Facts& facts, Report& out) {
     const Facts::Socket& socket = facts.socket;
     const bool is_capped = socket.granted_buffer < socket.requested_buffer;
-    const std::string size = "the UDP receive buffer has " +
-                             std::to_string(socket.granted_buffer / 1024) + " KiB instead of the " +
-                             std::to_string(socket.requested_buffer / 1024) + " KiB requested";
+    const std::string size =
+        fmt::format("the UDP receive buffer has {} KiB instead of the {} KiB requested",
+                    socket.granted_buffer / 1024, socket.requested_buffer / 1024);
     const std::string raise =
         "run sysctl -w net.core.rmem_max=" + std::to_string(socket.requested_buffer) +
         ", add that setting to /etc/sysctl.d, and restart musterd";
@@ -226,8 +223,8 @@ void check_receive_buffer(const Facts& facts, Report& out) {
     } else if (is_capped && socket.members * buffer_per_packet > socket.granted_buffer) {
         out.warn(Rank::Socket, size + " (see `muster doctor`)");
         out.add({"the receive buffer is too small for this cluster",
-                 size + "; it cannot hold one packet from each of " +
-                     std::to_string(socket.members) + " members",
+                 fmt::format("{}; it cannot hold one packet from each of {} members", size,
+                             socket.members),
                  raise});
     }
 }
@@ -256,8 +253,8 @@ void check_tcp(const Facts& facts, Report& out) {
         return;
     }
     out.add({"push/pull over TCP fails, but probes succeed",
-             std::to_string(recent.push_pulls_failed) + " of " +
-                 pluralize(recent.push_pulls, "push/pull", "push/pulls") + " failed recently",
+             fmt::format("{} of {} failed recently", recent.push_pulls_failed,
+                         pluralize(recent.push_pulls, "push/pull", "push/pulls")),
              "open TCP port " + std::to_string(facts.bind.port()) +
                  " in both directions on all hosts; push/pull recovers lost updates and heals "
                  "partitions"});
@@ -273,14 +270,15 @@ void check_address_family(const Facts& facts, Report& out) {
         (facts.uses_ipv4() ? ":" : "[::]:") + std::to_string(facts.bind.port());
     const std::string cause = facts.is_dual_stack() ? "this host has no " + theirs + " address"
                                                     : "this agent is bound only to " + ours;
-    const std::string remedy = facts.is_dual_stack()
-                                   ? "give this host an " + theirs + " address"
-                                   : "bind this agent to both families (bind = \"" + wildcard +
-                                         "\", or musterd --bind " + wildcard + ")";
-    out.add({"members advertise " + theirs + " addresses, but " + cause,
+    const std::string remedy =
+        facts.is_dual_stack()
+            ? "give this host an " + theirs + " address"
+            : fmt::format("bind this agent to both families (bind = \"{}\", or musterd --bind {})",
+                          wildcard, wildcard);
+    out.add({fmt::format("members advertise {} addresses, but {}", theirs, cause),
              join(facts.other_family_members),
-             remedy + ", or make those members advertise an " + ours +
-                 " address (musterd --advertise)"});
+             fmt::format("{}, or make those members advertise an {} address (musterd --advertise)",
+                         remedy, ours)});
 }
 
 void check_refutations(const Facts& facts, Report& out) {
@@ -292,9 +290,9 @@ void check_refutations(const Facts& facts, Report& out) {
     out.add(
         {probes_fail ? "other members keep suspecting this agent, and many of its own probes fail"
                      : "other members keep suspecting this agent",
-         "it refuted " + pluralize(recent.refutations, "suspicion", "suspicions") + " recently; " +
-             std::to_string(recent.probes_failed) + " of its own " +
-             pluralize(recent.probes, "probe", "probes") + " failed",
+         fmt::format("it refuted {} recently; {} of its own {} failed",
+                     pluralize(recent.refutations, "suspicion", "suspicions"), recent.probes_failed,
+                     pluralize(recent.probes, "probe", "probes")),
          "check that other members can reach " + facts.advertise.plain().to_string() +
              " over UDP (`advertise` or --advertise), and check this host for packet loss and CPU "
              "starvation; if only two hosts are running, or several have bad links, the fault may "
@@ -309,8 +307,8 @@ void check_probe_failures(const Facts& facts, Report& out) {
         return;
     }
     out.add({"many of this agent's probes fail",
-             std::to_string(recent.probes_failed) + " of " +
-                 pluralize(recent.probes, "probe", "probes") + " failed recently",
+             fmt::format("{} of {} failed recently", recent.probes_failed,
+                         pluralize(recent.probes, "probe", "probes")),
              "check this host's network for packet loss, and check whether members are down "
              "(muster members)"});
 }
@@ -342,8 +340,8 @@ void check_keys(const Facts& facts, Report& out) {
     for (const RecentSender& sender : facts.decrypt_failures) {
         const std::string packets = pluralize(sender.packets, "packet", "packets");
         if (sender.is_member) {
-            out.warn(Rank::Keys, packets + " from " + sender.description +
-                                     " could not be decrypted: check its keyring");
+            out.warn(Rank::Keys, fmt::format("{} from {} could not be decrypted: check its keyring",
+                                             packets, sender.description));
         }
         out.add(
             {"packets from " + sender.description + " cannot be decrypted",
@@ -367,7 +365,7 @@ void check_rpc_token(const Facts& facts, Report& out) {
     const std::string evidence =
         "rpc_addr " + facts.rpc_without_token->to_string() + " has no token";
     const std::string problem = "every local user can read the cluster key";
-    out.warn(Rank::Keys, evidence + ": " + problem + " (set rpc_auth)");
+    out.warn(Rank::Keys, fmt::format("{}: {} (set rpc_auth)", evidence, problem));
     out.add({problem, evidence,
              "set `rpc_auth` or remove `rpc_addr`, and restart musterd; if this host has untrusted "
              "users, also run muster keys rotate"});
@@ -377,10 +375,11 @@ void check_bind_address(const Facts& facts, Report& out) {
     const std::string& interface = facts.interface_without_bind;
     if (interface.empty())
         return;
-    out.add({"this agent's address is gone",
-             "it listens on " + facts.bind.ip_text() + ", which " + interface + " no longer has",
-             "if " + interface +
-                 " has a new address, restart musterd; otherwise check the link and DHCP"});
+    out.add(
+        {"this agent's address is gone",
+         fmt::format("it listens on {}, which {} no longer has", facts.bind.ip_text(), interface),
+         "if " + interface +
+             " has a new address, restart musterd; otherwise check the link and DHCP"});
 }
 
 void check_advertise_address(const Facts& facts, Report& out) {
@@ -411,10 +410,10 @@ void check_rings(const Facts& facts, Report& out) {
             continue;
         out.add({"ring " + each.name +
                      (each.owners == 0 ? " has no owner" : " has fewer owners than replicas"),
-                 pluralize(each.replicas, "replica", "replicas") + " configured; " +
-                     pluralize(each.members, "live member matches", "live members match") +
-                     " the ring, " + std::to_string(each.members - each.owners) +
-                     " of them drained or of weight 0",
+                 fmt::format("{} configured; {} the ring, {} of them drained or of weight 0",
+                             pluralize(each.replicas, "replica", "replicas"),
+                             pluralize(each.members, "live member matches", "live members match"),
+                             each.members - each.owners),
                  "start or undrain members that have the ring's tags and service, or correct its "
                  "[[ring]] table"});
     }
@@ -445,15 +444,17 @@ std::string conflict_remedy(const Facts& facts, const Facts::Conflict& conflict)
     std::string advice = history::name_conflict_advice(facts.is_enrolled);
     if (!facts.alone || conflict.own)
         return advice;
-    return "if both hosts have new addresses, run muster join " + conflict.other +
-           ", and repeat that after a minute if it warns. Otherwise, " + advice;
+    return fmt::format(
+        "if both hosts have new addresses, run muster join {}, and repeat that after a minute if "
+        "it warns. Otherwise, {}",
+        conflict.other, advice);
 }
 
 void check_name_conflicts(const Facts& facts, Report& out) {
     if (facts.name_holder) {
         out.add({"the other members have not accepted this agent",
-                 "they list its name at " + facts.name_holder->to_string() + ", but it is at " +
-                     facts.advertise.plain().to_string(),
+                 fmt::format("they list its name at {}, but it is at {}",
+                             facts.name_holder->to_string(), facts.advertise.plain().to_string()),
                  name_holder_remedy(facts)});
     }
     for (const Facts::Conflict& conflict : facts.conflicts) {
@@ -487,8 +488,8 @@ void check_clock(const Facts& facts, Report& out) {
         return;
     const bool forward = *facts.clock_step > Duration::zero();
     out.add({"this host's wall clock was stepped",
-             std::string("it jumped ") + (forward ? "forward" : "back") + " by " +
-                 rounded(forward ? *facts.clock_step : -*facts.clock_step) + " in the last hour",
+             fmt::format("it jumped {} by {} in the last hour", forward ? "forward" : "back",
+                         rounded(forward ? *facts.clock_step : -*facts.clock_step)),
              "configure time synchronization (chrony, systemd-timesyncd) to slew the clock; steps "
              "affect "
              "history timestamps, but not membership"});

@@ -1,5 +1,7 @@
 #include "agent/features/diagnostics/election_findings.h"
 
+#include <fmt/format.h>
+
 #include "agent/features/events/log_lines.h"
 #include "swim/base/lists.h"
 #include "swim/base/shell_words.h"
@@ -20,9 +22,9 @@ void check_missing_voters(const ElectionFacts& facts, Report& out) {
     out.add(
         {pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
              (reachable == found.needed ? ": one more failure loses the quorum" : ""),
-         std::to_string(reachable) + " of " + pluralize(found.voters, "voter", "voters") +
-             " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
-             found.since + "; unreachable: " + join(found.missing_voters),
+         fmt::format("{} of {} reachable, {} needed; degraded since {}; unreachable: {}", reachable,
+                     pluralize(found.voters, "voter", "voters"), found.needed, found.since,
+                     join(found.missing_voters)),
          std::string("start each one, or see muster explain NAME if it is running; ") + if_gone});
 }
 
@@ -32,7 +34,7 @@ void check_leader(const ElectionFacts& facts, Report& out) {
     const ElectionFacts::NoLeader& found = *facts.no_leader;
     if (found.awaiting_earlier_set) {
         out.add({"there is no leader: no voter of the earlier voter set responds",
-                 found.reason + " (since " + found.since + ")",
+                 fmt::format("{} (since {})", found.reason, found.since),
                  "start its voters where this host can reach them; if all are lost permanently, "
                  "run muster leader reset on each running spare, and muster force-leave --prune "
                  "NAME for each voter or spare that is down (see \"If no voter survives\" in "
@@ -41,7 +43,7 @@ void check_leader(const ElectionFacts& facts, Report& out) {
     }
     if (found.awaiting_bootstrap) {
         out.add({"there is no leader: the voter set is not bootstrapped",
-                 found.reason + " (since " + found.since + ")",
+                 fmt::format("{} (since {})", found.reason, found.since),
                  facts.voter_count.configured == 1 && facts.is_alone
                      ? "start a seed, or remove `join` on this host and restart musterd; in a "
                        "cluster with invitations, run muster evict NAME for each host that is gone "
@@ -51,7 +53,8 @@ void check_leader(const ElectionFacts& facts, Report& out) {
         return;
     }
     if (found.missing_voters.empty()) {
-        out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
+        out.add({"this agent finds no leader",
+                 fmt::format("{} (since {})", found.reason, found.since),
                  "see \"There is no leader\" in docs/troubleshoot.md; check that UDP passes "
                  "between this host and the voters, and run muster doctor --all"});
         return;
@@ -63,10 +66,9 @@ void check_leader(const ElectionFacts& facts, Report& out) {
         return;
     }
     out.add({"no leader can be elected: too many voters are unreachable",
-             "no election possible since " + found.since + "; " +
-                 std::to_string(found.missing_voters.size()) + " of " +
-                 pluralize(found.voters, "voter", "voters") +
-                 " unreachable: " + join(found.missing_voters),
+             fmt::format("no election possible since {}; {} of {} unreachable: {}", found.since,
+                         found.missing_voters.size(), pluralize(found.voters, "voter", "voters"),
+                         join(found.missing_voters)),
              "check this host's network, and start them with their data directories; if a majority "
              "is gone permanently, see muster voters recover in docs/maintain.md"});
 }
@@ -94,11 +96,12 @@ void check_stranded_commands(const ElectionFacts& facts, Report& out) {
             facts.is_view_mode
                 ? "muster drain on there"
                 : "muster leader transfer " + shell_argument(command.standby, "--forward");
-        out.add({"the command " + command.name + " is running nowhere",
-                 "it is waiting on " + events::quote_name(command.standby) + ", but the leader " +
-                     command.leader + " does not run it",
-                 "start it on " + command.leader + ", or run " + move +
-                     ", which also moves the leader's other commands"});
+        out.add(
+            {"the command " + command.name + " is running nowhere",
+             fmt::format("it is waiting on {}, but the leader {} does not run it",
+                         events::quote_name(command.standby), command.leader),
+             fmt::format("start it on {}, or run {}, which also moves the leader's other commands",
+                         command.leader, move)});
     }
 }
 
@@ -138,8 +141,8 @@ void check_leader_changes(const ElectionFacts& facts, Report& out) {
     if (facts.leader_changes < frequent_leader_changes)
         return;
     out.add({"the leader changes often",
-             "this agent saw " + std::to_string(facts.leader_changes) + " new leaders in " +
-                 rounded(leader_change_window),
+             fmt::format("this agent saw {} new leaders in {}", facts.leader_changes,
+                         rounded(leader_change_window)),
              "see muster history for the times; look for stalls, slow disks and packet loss on the "
              "voters with muster doctor --all, or lengthen the lease with muster voters lease 5s "
              "--forward, after which a failover takes over 5 s"});
@@ -166,10 +169,11 @@ void check_timing(const ElectionFacts& facts, Report& out) {
     if (!facts.unused_timing)
         return;
     const std::string configured = rounded(facts.unused_timing->configured);
-    out.add({"the lease of election.timing is not in effect",
-             "it applies only to a new cluster; this one has a lease of " +
-                 rounded(facts.unused_timing->actual) + " instead of " + configured,
-             "run muster voters lease " + configured + " --forward, or remove the setting"});
+    out.add(
+        {"the lease of election.timing is not in effect",
+         fmt::format("it applies only to a new cluster; this one has a lease of {} instead of {}",
+                     rounded(facts.unused_timing->actual), configured),
+         "run muster voters lease " + configured + " --forward, or remove the setting"});
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 #include "agent/features/diagnostics/hook_findings.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/features/hooks/failure_advice.h"
@@ -29,8 +31,8 @@ api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
                   " SEQ, or replay them by number";
     }
     if (hook.overtaken < hook.dead) {
-        remedy += "; fix the hook, then run muster hooks replay " + hook.name + " --all" +
-                  (hook.overtaken > 0 ? " for the others" : "");
+        remedy += fmt::format("; fix the hook, then run muster hooks replay {} --all{}", hook.name,
+                              hook.overtaken > 0 ? " for the others" : "");
     }
     if (!hook.last_why.empty())
         evidence += "; last error: " + hook.last_why;
@@ -59,19 +61,19 @@ void check_blocked_hooks(const HookFacts& facts, Report& out) {
 void check_hooks(const HookFacts& facts, Report& out) {
     for (const hooks::HookStatus& hook : facts.hooks) {
         if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
-            out.warn(
-                Rank::Hooks,
-                "hook " + hook.name + " keeps failing (" + hook.last_why +
-                    "): it is stopped, and its events stay queued (see `muster hooks status`)");
+            out.warn(Rank::Hooks, fmt::format("hook {} keeps failing ({}): it is stopped, and its "
+                                              "events stay queued (see `muster hooks status`)",
+                                              hook.name, hook.last_why));
             out.add({"hook " + hook.name + " is stopped because it keeps failing",
-                     hook.last_why + "; " + pluralize(hook.waiting, "event", "events") + " queued",
+                     fmt::format("{}; {} queued", hook.last_why,
+                                 pluralize(hook.waiting, "event", "events")),
                      "fix its command (muster hooks test " + hook.name +
                          " shows the output); muster reload then retries the queued events"});
         }
         if (hook.dead > 0) {
-            out.warn(Rank::Hooks, "hook " + hook.name + " has " +
-                                      pluralize(hook.dead, "dead letter", "dead letters") +
-                                      " (see `muster hooks list --dead`)");
+            out.warn(Rank::Hooks,
+                     fmt::format("hook {} has {} (see `muster hooks list --dead`)", hook.name,
+                                 pluralize(hook.dead, "dead letter", "dead letters")));
             out.add(dead_letter_finding(hook));
         }
         if (hook.delays_leader_change && !hook.last_why.empty()) {
@@ -96,9 +98,9 @@ void check_unrepaired_losses(const HookFacts& facts, Report& out) {
     for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
         const hooks::HookStatus& hook = facts.hooks[i];
         if (hook.lost > 0 && hook.unreported == 0 && !facts.hook_specs[i].on.wants_resync()) {
-            out.notes.push_back("hook " + hook.name + " has missed " +
-                                pluralize(hook.lost, "event", "events") +
-                                " because its queue was full (see `muster history`)");
+            out.notes.push_back(fmt::format(
+                "hook {} has missed {} because its queue was full (see `muster history`)",
+                hook.name, pluralize(hook.lost, "event", "events")));
         }
     }
 }
@@ -118,9 +120,9 @@ void check_serf_handlers(const HookFacts& facts, Report& out) {
                                      hook.failed < min_silent_failures;
         if (is_silent && may_ignore_them)
             continue;
-        out.notes.push_back("hook " + hook.name + " has failed in every run, and is not retried " +
-                            "(see `muster hooks status`)" +
-                            last_error_text(hook, spec, out.audience));
+        out.notes.push_back(fmt::format(
+            "hook {} has failed in every run, and is not retried (see `muster hooks status`){}",
+            hook.name, last_error_text(hook, spec, out.audience)));
     }
 }
 
@@ -173,13 +175,13 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
             "copy the hook to " + hosts +
             ", in place of any copy with a former name, and run muster reload there";
         if (hook.is_withheld && std::ranges::contains(hook.missing_on, facts.leader)) {
-            out.add({"hook " + hook.name + " may run nowhere, because the leader " +
-                         format::printable(facts.leader) + " lacks it",
+            out.add({fmt::format("hook {} may run nowhere, because the leader {} lacks it",
+                                 hook.name, format::printable(facts.leader)),
                      "this host skips its events, because it is not a standby, a host may have "
                      "removed the hook, or the leader may have it under another name",
                      remedy});
         } else {
-            std::string note = "hook " + hook.name + " is missing on " + hosts;
+            std::string note = fmt::format("hook {} is missing on {}", hook.name, hosts);
             out.notes.push_back(note.append(": ").append(remedy));
         }
     }
@@ -201,9 +203,9 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
             continue;
         if (hook.oldest - hook.downtime <= normal || hook.waiting <= hook.running) {
             if (hook.is_failing && hook.waiting > 0) {
-                out.notes.push_back("hook " + hook.name +
-                                    " is failing (see `muster hooks status`)" +
-                                    last_error_text(hook, spec, out.audience));
+                out.notes.push_back(fmt::format("hook {} is failing (see `muster hooks status`){}",
+                                                hook.name,
+                                                last_error_text(hook, spec, out.audience)));
             }
             continue;
         }
@@ -225,14 +227,16 @@ void check_watch(const FailingWatch& watch, Report& out) {
     const std::string advice = "read the command's output with `journalctl -u musterd-hook@" +
                                watch.name + "`, or wherever that watch's output goes";
     if (!watch.blocked_for) {
-        out.notes.push_back(subject + " skipped its last event (" + why + "): " + advice);
+        out.notes.push_back(
+            fmt::format("{} skipped its last event ({}): {}", subject, why, advice));
     } else if (*watch.blocked_for <= normal_delay(watch.timeout)) {
-        out.notes.push_back(subject + " is failing (" + why + "): " + advice);
+        out.notes.push_back(fmt::format("{} is failing ({}): {}", subject, why, advice));
     } else {
         out.add({subject + " keeps failing",
-                 "its command has failed on one event for " +
-                     rounded(std::chrono::floor<std::chrono::seconds>(*watch.blocked_for)) +
-                     ", and later events wait; last error: " + why,
+                 fmt::format("its command has failed on one event for {}, and later events wait; "
+                             "last error: {}",
+                             rounded(std::chrono::floor<std::chrono::seconds>(*watch.blocked_for)),
+                             why),
                  advice + "; repair the command, and restart the watch to retry at once"});
     }
 }
@@ -253,9 +257,9 @@ void diagnose(const HookFacts& facts, Report& out) {
     check_unrepaired_losses(facts, out);
     check_serf_handlers(facts, out);
     for (const auto& [hook, letters] : facts.removed_hooks) {
-        out.notes.push_back(hooks::describe_removed_hook(hook, letters) +
-                            ": restore the hook and replay them, or run `muster hooks remove " +
-                            hook + " --all`");
+        out.notes.push_back(fmt::format(
+            "{}: restore the hook and replay them, or run `muster hooks remove {} --all`",
+            hooks::describe_removed_hook(hook, letters), hook));
     }
     for (const FailingWatch& watch : facts.watches)
         check_watch(watch, out);

@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include "agent/features/diagnostics/kv_findings.h"
 #include "agent/features/events/log_lines.h"
 #include "swim/base/lists.h"
@@ -6,10 +8,11 @@ namespace muster::diagnostics {
 
 void diagnose(const KvFacts& facts, Report& out) {
     if (facts.behind_for >= std::chrono::seconds(10)) {
-        out.add({"this agent cannot fetch the shared settings",
-                 "it has tried for " + rounded(facts.behind_for) + "; " + facts.pull_error,
-                 "check that this host reaches the gossip port of the other members over TCP, and "
-                 "that a member with the settings is running"});
+        out.add(
+            {"this agent cannot fetch the shared settings",
+             fmt::format("it has tried for {}; {}", rounded(facts.behind_for), facts.pull_error),
+             "check that this host reaches the gossip port of the other members over TCP, and "
+             "that a member with the settings is running"});
     }
     if (!facts.store_error.empty()) {
         out.add({"this agent cannot store the shared settings", facts.store_error,

@@ -1,5 +1,7 @@
 #include "agent/features/diagnostics/member_notes.h"
 
+#include <fmt/format.h>
+
 #include "agent/core/ring/member_set.h"
 #include "agent/features/diagnostics/host_findings.h"
 #include "swim/base/shell_words.h"
@@ -17,8 +19,8 @@ void note_failed_members(const MemberFacts& facts, Report& out) {
     for (const api::AbsentHost& host : facts.absent)
         others.erase(host.name);
     if (!others.empty()) {
-        out.notes.push_back("failed members: " + sorted_names(others) + " (see `muster explain " +
-                            shell_argument_for(others) + "`)");
+        out.notes.push_back(fmt::format("failed members: {} (see `muster explain {}`)",
+                                        sorted_names(others), shell_argument_for(others)));
     }
 }
 
@@ -32,10 +34,10 @@ void diagnose(const MemberFacts& facts, Report& out) {
             "; they get no traffic or ring keys (run muster drain off there to end that)");
     }
     for (const auto& [tag, members] : facts.bad_weights) {
-        out.notes.push_back("the ring weight of " + sorted_names(members) +
-                            " is invalid and counts as 1: set the tag `" + tag +
-                            "` there to a whole number from 0 to " +
-                            std::to_string(ring::max_weight));
+        out.notes.push_back(
+            fmt::format("the ring weight of {} is invalid and counts as 1: set the tag `{}` there "
+                        "to a whole number from 0 to {}",
+                        sorted_names(members), tag, ring::max_weight));
     }
 }
 

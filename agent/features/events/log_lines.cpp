@@ -1,5 +1,7 @@
 #include "agent/features/events/log_lines.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/features/history/describe.h"
@@ -83,8 +85,8 @@ std::string describe(const MemberEvent& event, BytesView self) {
         case MemberEvent::Kind::Join:
             if (event.from == cluster::Status::None)
                 return member + " joined at " + event.endpoint.to_string();
-            return member + " rejoined at " + event.endpoint.to_string() +
-                   " (previous status: " + cluster::to_string(event.from) + ")";
+            return fmt::format("{} rejoined at {} (previous status: {})", member,
+                               event.endpoint.to_string(), cluster::to_string(event.from));
         case MemberEvent::Kind::Leave:
             if (event.from == cluster::Status::Failed)
                 return member + " left (previous status: failed)";
@@ -96,8 +98,8 @@ std::string describe(const MemberEvent& event, BytesView self) {
         case MemberEvent::Kind::Update:
             return member + " " + update_phrase(event);
         case MemberEvent::Kind::Reap:
-            return member + " was removed from the member list (previous status: " +
-                   cluster::to_string(event.from) + ")";
+            return fmt::format("{} was removed from the member list (previous status: {})", member,
+                               cluster::to_string(event.from));
         case MemberEvent::Kind::Suspect:
             return with_reason(member + " is suspected", why);
         case MemberEvent::Kind::Cleared:
@@ -117,8 +119,8 @@ std::string MemberLines::next(const MemberEvent& event, BytesView self) {
     const std::string action = event.kind == Kind::Join ? "joined at " + event.endpoint.to_string()
                                : event.kind == Kind::Leave ? "left"
                                                            : "was removed from the member list";
-    return "member " + quote_name(event.name) + " " + action +
-           " (known from this agent's previous run)";
+    return fmt::format("member {} {} (known from this agent's previous run)",
+                       quote_name(event.name), action);
 }
 
 std::string MemberLines::inferred_failure(const Bytes& name) {
@@ -129,16 +131,16 @@ std::string MemberLines::inferred_failure(const Bytes& name) {
 std::string describe(const NameConflict& conflict, BytesView self) {
     const std::string name = quote_name(conflict.name);
     if (conflict.name == self) {
-        return "name conflict: the host at " + conflict.other.to_string() +
-               " also uses this agent's name " + name + "; this agent is at " +
-               conflict.ours.to_string() +
-               " (rename one of them with --node or a new invitation, or wait if this host "
-               "replaces that one)";
+        return fmt::format(
+            "name conflict: the host at {} also uses this agent's name {}; this agent is at {} "
+            "(rename one of them with --node or a new invitation, or wait if this host replaces "
+            "that one)",
+            conflict.other.to_string(), name, conflict.ours.to_string());
     }
-    return "name conflict: " + conflict.ours.to_string() + " and " + conflict.other.to_string() +
-           " both use the name " + name +
-           "; ignoring the second (rename it with --node or a new invitation, or wait if it "
-           "replaces the first)";
+    return fmt::format(
+        "name conflict: {} and {} both use the name {}; ignoring the second (rename it with --node "
+        "or a new invitation, or wait if it replaces the first)",
+        conflict.ours.to_string(), conflict.other.to_string(), name);
 }
 
 LogFields log_fields_of(const history::Change& change) {

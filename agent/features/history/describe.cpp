@@ -1,5 +1,7 @@
 #include "agent/features/history/describe.h"
 
+#include <fmt/format.h>
+
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -36,12 +38,12 @@ void add_voter_phrases(const election::CandidateTag& before, const election::Can
                                  : "moved to another voter set");
     }
     if (before.expect != after.expect) {
-        phrases.push_back("changed --expect to " + std::to_string(after.expect) + " (was " +
-                          std::to_string(before.expect) + ")");
+        phrases.push_back(
+            fmt::format("changed --expect to {} (was {})", after.expect, before.expect));
     }
     if (before.priority != after.priority) {
-        phrases.push_back("changed its leader priority to " + std::to_string(after.priority) +
-                          " (was " + std::to_string(before.priority) + ")");
+        phrases.push_back(fmt::format("changed its leader priority to {} (was {})", after.priority,
+                                      before.priority));
     }
 }
 
@@ -157,8 +159,8 @@ std::string describe_lock_change(const Change& change, std::string_view name) {
                        : change.kind == Kind::LockKept   ? "kept"
                        : change.cause == lock_unlocked   ? "unlocked"
                                                          : "released";
-    std::string text = std::string(verb) + " lock " + std::string(name) + " (slot " +
-                       std::to_string(change.number) + ", token " + change.payload + ")";
+    std::string text =
+        fmt::format("{} lock {} (slot {}, token {})", verb, name, change.number, change.payload);
     if (change.cause == lock_expired)
         text += ": its client stopped renewing it";
     else if (change.cause == lock_unavailable)

@@ -177,15 +177,14 @@ private:
                      std::to_string(live_.incarnation) + ") " + status_phrase() + " " +
                      time_text(explanation_.since_ns) + ".");
         if (live_.held_until_ns) {
-            add_sentence(
-                std::string("It is held out because it ") +
-                (live_.crash_loop ? "keeps restarting (crash loop)"
-                                  : "failed repeatedly or kept refuting suspicions") +
-                ". It stays listed as failed " +
-                (*live_.held_until_ns == 0
-                     ? std::string("until it is no longer suspected and its hold time has passed.")
-                     : "until " + timestamp_text(*live_.held_until_ns) +
-                           ", or longer if it is suspected again."));
+            add_sentence(fmt::format(
+                "It is held out because it {}. It stays listed as failed {}",
+                live_.crash_loop ? "keeps restarting (crash loop)"
+                                 : "failed repeatedly or kept refuting suspicions",
+                *live_.held_until_ns == 0
+                    ? std::string("until it is no longer suspected and its hold time has passed.")
+                    : "until " + timestamp_text(*live_.held_until_ns) +
+                          ", or longer if it is suspected again."));
         }
     }
 
@@ -208,8 +207,8 @@ private:
         const std::string at = " at " + change.endpoint.plain().to_string();
         if (change.from == MemberState::None)
             return "it joined" + at + push_pull_note(change);
-        return "it rejoined" + at + " (previous status: " + to_string(change.from) + ")" +
-               push_pull_note(change);
+        return fmt::format("it rejoined{} (previous status: {}){}", at, to_string(change.from),
+                           push_pull_note(change));
     }
 
     std::string describe_suspicion(const Change& change) const {
@@ -302,10 +301,11 @@ private:
         if (today == 0)
             return;
         const std::size_t recent = count_recoveries(changes_, explainer_.now_ns - hour);
-        add_sentence(std::string("It recovered from a suspicion or failure ") +
-                     (is_truncated_ ? "at least " : "") + pluralize(recent, "time", "times") +
-                     " in the last hour and " + pluralize(today, "time", "times") +
-                     " in the last 24 hours.");
+        add_sentence(
+            fmt::format("It recovered from a suspicion or failure {}{} in the last hour and {} in "
+                        "the last 24 hours.",
+                        is_truncated_ ? "at least " : "", pluralize(recent, "time", "times"),
+                        pluralize(today, "time", "times")));
     }
 
     // The record of acks is lost on restart and soon after a member fails or leaves, so an empty
@@ -455,9 +455,9 @@ private:
         }
         if (live_.state == MemberState::Failed) {
             return add_sentence(
-                "What to do: check that its host is up, its agent is running, and port " + port +
-                " is open for UDP and TCP. This agent tries to reconnect " + reconnect_period() +
-                ". " + removal_advice());
+                fmt::format("What to do: check that its host is up, its agent is running, and port "
+                            "{} is open for UDP and TCP. This agent tries to reconnect {}. {}",
+                            port, reconnect_period(), removal_advice()));
         }
         if (count_recoveries(changes_, explainer_.now_ns - hour) >= flapping_threshold) {
             return add_sentence(

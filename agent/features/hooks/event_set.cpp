@@ -1,5 +1,7 @@
 #include "agent/features/hooks/event_set.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/features/history/member_rows.h"
@@ -79,8 +81,8 @@ Result<EventSet> EventSet::parse(const std::vector<std::string>& filters) {
             "event)"};
     }
     if (filters.size() > max_filters) {
-        return Error{std::to_string(filters.size()) + " events given, but the limit is " +
-                     std::to_string(max_filters) + " (use 'all' for every event)"};
+        return Error{fmt::format("{} events given, but the limit is {} (use 'all' for every event)",
+                                 filters.size(), max_filters)};
     }
     EventSet events;
     for (const std::string& filter : filters)

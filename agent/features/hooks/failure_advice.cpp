@@ -1,5 +1,7 @@
 #include "agent/features/hooks/failure_advice.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <initializer_list>
 
@@ -51,14 +53,15 @@ const char* failure_advice(BytesView output) {
 std::string describe_failure(const std::string& why, BytesView excerpt) {
     if (excerpt.empty())
         return why;
-    return why + "; its output ends with: " + Bytes(excerpt) + failure_advice(excerpt);
+    return fmt::format("{}; its output ends with: {}{}", why, excerpt, failure_advice(excerpt));
 }
 
 std::string describe_removed_hook(const std::string& hook, std::size_t letters) {
-    return "hook " + hook + " is no longer configured, but has " +
-           pluralize(letters, "dead letter", "dead letters") + ", kept for " +
-           std::to_string(history::removed_letters_lifetime.count()) +
-           " days from its removal (see `muster hooks list --dead " + hook + "`)";
+    return fmt::format(
+        "hook {} is no longer configured, but has {}, kept for {} days from its removal (see "
+        "`muster hooks list --dead {}`)",
+        hook, pluralize(letters, "dead letter", "dead letters"),
+        history::removed_letters_lifetime.count(), hook);
 }
 
 }  // namespace muster::hooks

@@ -1,5 +1,7 @@
 #include "agent/features/hooks/filter.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -66,8 +68,8 @@ Filter::Filter(std::shared_ptr<const Expressions> expressions)
 Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
     constexpr auto full_match = Utf8Regex::Matching::FullMatch;
     if (spec.tags.size() > format::max_tag_regexes) {
-        return Error{"tags: " + std::to_string(spec.tags.size()) +
-                     " regexes given, but the limit is " + std::to_string(format::max_tag_regexes)};
+        return Error{fmt::format("tags: {} regexes given, but the limit is {}", spec.tags.size(),
+                                 format::max_tag_regexes)};
     }
     auto expressions = std::make_shared<Expressions>();
     expressions->hook = spec.name;

@@ -1,5 +1,7 @@
 #include "agent/features/hooks/open_query.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 namespace muster::hooks {
@@ -33,7 +35,7 @@ void OpenQuery::note(Kind kind, const std::string& hook, const std::string& why)
     // NoOutput means success, and would outrank a skipped hook.
     const bool would_hide = query_.wants_all_hooks && !all_succeed_ && kind == Kind::NoOutput;
     if (kind > outcome_.kind && !would_hide)
-        outcome_ = {kind, "hook " + hook + ": " + why, outcome_.is_final};
+        outcome_ = {kind, fmt::format("hook {}: {}", hook, why), outcome_.is_final};
 }
 
 }  // namespace muster::hooks

@@ -1,5 +1,7 @@
 #include "agent/features/hooks/scheduler.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <deque>
 #include <set>
@@ -35,16 +37,18 @@ bool is_interrupted_for_good(const history::Delivery& delivery, const Spec& spec
 }
 
 std::string dead_letter_text(std::uint64_t seq, unsigned attempts) {
-    return "; change " + std::to_string(seq) + " became a dead letter after " +
-           pluralize(attempts, "attempt", "attempts") +
-           " (see `muster hooks list --dead`, then `muster hooks replay`)";
+    return fmt::format(
+        "; change {} became a dead letter after {} (see `muster hooks list --dead`, then `muster "
+        "hooks replay`)",
+        seq, pluralize(attempts, "attempt", "attempts"));
 }
 
 Notice missing_hook_warning(const std::string& hook, const Bytes& host) {
-    return {Notice::Level::Warning,
-            "hook " + hook + " is missing on " + format::printable(host) +
-                ": copy the hook to it, and run `muster reload` there",
-            hook + ":missing:" + host};
+    return {
+        Notice::Level::Warning,
+        fmt::format("hook {} is missing on {}: copy the hook to it, and run `muster reload` there",
+                    hook, format::printable(host)),
+        hook + ":missing:" + host};
 }
 
 // Returns true if the two hooks make their calls for the same events.
@@ -673,7 +677,7 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, const Runni
     hook.stats.last_why = result.why;
     hook.stats.last_output = result.excerpt;
     hook.stats.is_failing = true;
-    std::string warning = "hook " + spec.name + ": " + result.why;
+    std::string warning = fmt::format("hook {}: {}", spec.name, result.why);
     const bool stopped = hook.breaker.state(timestamp.monotonic) == CircuitBreaker::State::Open;
     const unsigned attempts = group.attempts + (counts_as_attempt ? 1 : 0);
     history::DeliveryOutcome outcome{.hook = spec.name,
@@ -698,8 +702,8 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, const Runni
         outcome.next_ns = timestamp.wall_ns + delay.count();
         const Duration until_trial =
             stopped ? hook.breaker.open_until() - timestamp.monotonic : Duration::zero();
-        warning += "; retrying change " + std::to_string(seqs.front()) + " in " +
-                   seconds_text(std::max(delay, until_trial));
+        warning += fmt::format("; retrying change {} in {}", seqs.front(),
+                               seconds_text(std::max(delay, until_trial)));
         hook.queue.postpone(id, timestamp.monotonic + delay, attempts);
     }
     if (should_log) {  // log only the first of several failures to start
@@ -709,11 +713,11 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, const Runni
                                 is_dead ? spec.name + ":dead" : spec.name});
     }
     if (stopped && counts_as_attempt) {
-        out.warnings.push_back({Notice::Level::Warning,
-                                "hook " + spec.name + " keeps failing: it is stopped for " +
-                                    seconds_text(hook.breaker.open_until() - timestamp.monotonic) +
-                                    ", and its events stay queued",
-                                spec.name});
+        out.warnings.push_back(
+            {Notice::Level::Warning,
+             fmt::format("hook {} keeps failing: it is stopped for {}, and its events stay queued",
+                         spec.name, seconds_text(hook.breaker.open_until() - timestamp.monotonic)),
+             spec.name});
     }
     // The journal needs an update only if the attempt count changed.
     if (!counts_as_attempt)
@@ -774,10 +778,10 @@ void Scheduler::end_run(Timestamp timestamp, HookState& hook, const Running& run
         hook.stats.last_status = result.status;
         hook.stats.last_why = result.why;
         hook.stats.last_output = result.excerpt;
-        out.warnings.push_back(
-            {Notice::Level::Warning,
-             "hook " + hook.stats.name + ": " + describe_failure(result.why, result.excerpt),
-             hook.stats.name});
+        out.warnings.push_back({Notice::Level::Warning,
+                                fmt::format("hook {}: {}", hook.stats.name,
+                                            describe_failure(result.why, result.excerpt)),
+                                hook.stats.name});
     } else if (result.ran) {
         if (hook.breaker.state(timestamp.monotonic) != CircuitBreaker::State::Closed) {
             out.warnings.push_back({Notice::Level::Warning,

@@ -1,5 +1,7 @@
 #include "agent/features/kv/map.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/features/data/key.h"
@@ -62,9 +64,9 @@ Result<Record> Map::prepare(BytesView key, const std::optional<Bytes>& value, By
     record.entry = std::make_shared<const Entry>(Entry{Bytes(key), *value, Bytes(writer)});
     const std::size_t old_size = old != nullptr ? size_of(*old) : 0;
     if (old_size == 0 && key_count() >= max_keys) {
-        return Error{"the settings would have " + std::to_string(key_count() + 1 - max_keys) +
-                     " more than the limit of " + std::to_string(max_keys) +
-                     " keys: remove some first"};
+        return Error{fmt::format(
+            "the settings would have {} more than the limit of {} keys: remove some first",
+            key_count() + 1 - max_keys, max_keys)};
     }
     // A partition can leave the map too large. It can then still be edited in place.
     if (const std::size_t total = size_ - old_size + size_of(record);

@@ -1,5 +1,7 @@
 #include "agent/features/services/http_check.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
@@ -97,8 +99,8 @@ Result<void> validate_headers(const HttpHeaders& headers) {
         size += name.size() + value.size();
     }
     if (size > max_headers_size) {
-        return Error{"the headers exceed the limit of " + std::to_string(max_headers_size) +
-                     " bytes by " + std::to_string(size - max_headers_size)};
+        return Error{fmt::format("the headers exceed the limit of {} bytes by {}", max_headers_size,
+                                 size - max_headers_size)};
     }
     if (const std::string* host = find_header(headers, "Host");
         host != nullptr && !is_url_authority(*host)) {

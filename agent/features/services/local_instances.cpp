@@ -1,5 +1,7 @@
 #include "agent/features/services/local_instances.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -26,8 +28,8 @@ const char* closest_kind(const Spec& spec, CheckKind wanted) {
 }
 
 Error wrong_check_error(const InstanceName& name, const std::string& check, CheckKind needed) {
-    return {label_of(name) + " has check = \"" + check + "\", but this command needs check = \"" +
-            to_string(needed) + "\""};
+    return {fmt::format(R"({} has check = "{}", but this command needs check = "{}")",
+                        label_of(name), check, to_string(needed))};
 }
 
 Result<Check*> find_ttl_check(LocalInstance& instance, std::string_view id) {
@@ -45,7 +47,8 @@ Result<Check*> find_ttl_check(LocalInstance& instance, std::string_view id) {
     const Spec& spec = instance.spec;
     if (ids.empty())
         return wrong_check_error(spec.name, closest_kind(spec, CheckKind::Ttl), CheckKind::Ttl);
-    return Error{"name one of the TTL checks of " + label_of(spec.name) + " with --check: " + ids};
+    return Error{
+        fmt::format("name one of the TTL checks of {} with --check: {}", label_of(spec.name), ids)};
 }
 
 // Returns true if a client has given its instance a TTL check that starts as failing. That is a
@@ -68,8 +71,8 @@ Result<void> check_attachment(const InstanceName& name, const std::optional<Decl
     if (!declared)
         return {};
     const auto differs = [&](const std::string& key, std::uint64_t is, std::uint64_t given) {
-        return Error{label_of(name) + " is declared with " + key + " " + std::to_string(is) +
-                     ", not " + std::to_string(given) + ": omit it, or use another ID"};
+        return Error{fmt::format("{} is declared with {} {}, not {}: omit it, or use another ID",
+                                 label_of(name), key, is, given)};
     };
     if (declared->check != to_string(CheckKind::Attached))
         return wrong_check_error(name, declared->check, CheckKind::Attached);
@@ -98,9 +101,9 @@ Result<void> LocalInstances::set_registered(TimePoint now, const std::vector<Spe
     for (const Spec& spec : specs) {
         const auto found = entries_.find(spec.name);
         if (found != entries_.end() && !found->second.spec.registered) {
-            return Error{label_of(spec.name) + " is already " +
-                         (found->second.declared ? "declared" : "attached") +
-                         " on this agent: use another ID"};
+            return Error{fmt::format("{} is already {} on this agent: use another ID",
+                                     label_of(spec.name),
+                                     found->second.declared ? "declared" : "attached")};
         }
     }
     replace(now, specs, /*registered=*/true);

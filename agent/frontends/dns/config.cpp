@@ -1,5 +1,7 @@
 #include "agent/frontends/dns/config.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/frontends/dns/message.h"
@@ -21,8 +23,8 @@ Result<std::string> parse_domain(std::string_view text) {
     if (domain.ends_with('.'))
         domain.pop_back();
     if (domain.size() > max_domain_size) {
-        return Error{"must have at most " + std::to_string(max_domain_size) + " characters, got " +
-                     std::to_string(domain.size())};
+        return Error{
+            fmt::format("must have at most {} characters, got {}", max_domain_size, domain.size())};
     }
     for (std::size_t start = 0; start <= domain.size();) {
         const std::size_t end = std::min(domain.find('.', start), domain.size());

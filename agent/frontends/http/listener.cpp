@@ -5,6 +5,7 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/listener.h>
+#include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -240,11 +241,10 @@ std::optional<Response> Listener::check(evhttp_request* request) const {
     }
     const std::size_t size = evbuffer_get_length(evhttp_request_get_input_buffer(request));
     if (const std::size_t limit = options_.max_body_bytes; size > limit) {
-        return handler_.rejection(content_too_large,
-                                  limit == 0
-                                      ? "a request cannot have a body: put parameters in the URL"
-                                      : "the body has " + std::to_string(size) +
-                                            " bytes, and the limit is " + std::to_string(limit));
+        return handler_.rejection(
+            content_too_large,
+            limit == 0 ? "a request cannot have a body: put parameters in the URL"
+                       : fmt::format("the body has {} bytes, and the limit is {}", size, limit));
     }
     // Allow a missing Host header. Browsers always send one, but HTTP/1.0 health checks do not.
     const std::string_view host = header(request, "Host");

@@ -1,5 +1,7 @@
 #include "agent/frontends/http/query_params.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
@@ -170,8 +172,8 @@ Result<std::size_t> find_param(const std::string& name, const std::vector<std::s
     std::string hint = known.empty() ? "" : "valid parameters: " + join(known);
     if (const std::string closest = format::closest_match(name, known); !closest.empty())
         hint = "did you mean '" + closest + "'?";
-    return Error{"unknown parameter '" + name + "' (" +
-                 (hint.empty() ? "this path takes no parameters" : hint) + ")"};
+    return Error{fmt::format("unknown parameter '{}' ({})", name,
+                             hint.empty() ? "this path takes no parameters" : hint)};
 }
 
 Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int64_t now_ns) {

@@ -2,6 +2,7 @@
 
 #include <event2/buffer.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -119,7 +120,7 @@ void ReadHandler::serve_file(Exchange& exchange) const {
     const char* const hint = is_embedded || std::filesystem::is_directory(files_, ignored)
                                  ? " (see /v1/openapi.yaml)"
                                  : ": the web page is disabled (see http_files)";
-    exchange.respond(error_response(not_found, "path '" + path + "' not found" + hint));
+    exchange.respond(error_response(not_found, fmt::format("path '{}' not found{}", path, hint)));
 }
 
 }  // namespace muster::http

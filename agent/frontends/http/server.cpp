@@ -2,6 +2,7 @@
 
 #include <event2/event.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
@@ -31,8 +32,8 @@ Result<os::Descriptor> open_listener(const Endpoint& endpoint) {
     os::Descriptor fd = os::open_server_socket(endpoint, SOCK_STREAM);
     if (!fd) {
         const std::string reason = errno_text(errno);
-        return Error{"cannot listen for HTTP on " + endpoint.to_string() + ": " + reason +
-                     " (see --http-addr)"};
+        return Error{fmt::format("cannot listen for HTTP on {}: {} (see --http-addr)",
+                                 endpoint.to_string(), reason)};
     }
     return fd;
 }

@@ -1,5 +1,7 @@
 #include "agent/frontends/registry/definition.h"
 
+#include <fmt/format.h>
+
 #include <initializer_list>
 #include <utility>
 
@@ -20,7 +22,7 @@ bool note_unsupported(ObjectReader& reader, std::initializer_list<Feature> featu
     const std::size_t before = remarks.unsupported.size();
     for (const auto& [key, name] : features)
         if (reader.is_set(key))
-            remarks.unsupported.push_back(std::string(name) + " are not supported (" + key + ")");
+            remarks.unsupported.push_back(fmt::format("{} are not supported ({})", name, key));
     return remarks.unsupported.size() > before;
 }
 

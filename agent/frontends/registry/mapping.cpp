@@ -82,7 +82,7 @@ Result<void> add_checks(const api::Registration& registration, Spec& spec) {
             return Error{"two checks have the CheckID " + excerpt(check.id)};
         Result<CheckSpec> mapped = to_check_spec(check);
         if (!mapped)
-            return Error{"check " + excerpt(check.id) + ": " + mapped.error().text};
+            return Error{fmt::format("check {}: {}", excerpt(check.id), mapped.error().text)};
         spec.checks.push_back(*std::move(mapped));
     }
     return {};

@@ -1,5 +1,7 @@
 #include "agent/frontends/registry/object_reader.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -103,7 +105,7 @@ Bytes ObjectReader::text_of(std::string_view key, const api::Value& value) {
         return *value.boolean() ? "true" : "false";
     if (const std::optional<std::int64_t> number = value.integer())
         return std::to_string(*number);
-    fail(std::string(key) + " has " + value.kind_name() + " where text in quotes is expected");
+    fail(fmt::format("{} has {} where text in quotes is expected", key, value.kind_name()));
     return {};
 }
 

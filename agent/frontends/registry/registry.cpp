@@ -1,5 +1,7 @@
 #include "agent/frontends/registry/registry.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -66,8 +68,8 @@ Result<void> Registry::check_fits(const Entry& entry) const {
             continue;
         size += other->stored.size();
         if (other->spec.name == entry.spec.name) {
-            return Error{"the service " + excerpt(id) + " is already registered as " +
-                         entry.spec.name.to_string() + ": use another ID"};
+            return Error{fmt::format("the service {} is already registered as {}: use another ID",
+                                     excerpt(id), entry.spec.name.to_string())};
         }
     }
     if (size > max_stored_size) {
@@ -77,8 +79,9 @@ Result<void> Registry::check_fits(const Entry& entry) const {
     for (const services::CheckSpec& check : entry.spec.checks) {
         if (const Entry* const owner = find_by_check(check.id);
             owner != nullptr && owner != replaced) {
-            return Error{"the CheckID " + excerpt(check.id) + " belongs to the service " +
-                         excerpt(owner->registration.effective_id()) + ": use another one"};
+            return Error{fmt::format("the CheckID {} belongs to the service {}: use another one",
+                                     excerpt(check.id),
+                                     excerpt(owner->registration.effective_id()))};
         }
     }
     return {};
@@ -110,8 +113,9 @@ Result<void> Registry::check_targets(const services::Spec& spec,
         if (const Result<Endpoint> ip = Endpoint::parse(check.host, 0);
             ip && !limit_.permits(*ip, own)) {
             return Error{
-                "check " + excerpt(check.id) + ": " + check.host +
-                " is not an address of this host: add its network to consul_check_networks"};
+                fmt::format("check {}: {} is not an address of this host: add its network to "
+                            "consul_check_networks",
+                            excerpt(check.id), check.host)};
         }
     }
     return {};

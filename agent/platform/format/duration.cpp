@@ -1,5 +1,7 @@
 #include "agent/platform/format/duration.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <limits>
@@ -95,8 +97,8 @@ Error malformed_duration(std::string_view text) {
     const char* const cause = has_number && unit.empty()  ? ": it has no unit"
                               : has_number && unit == "M" ? ": M could mean minutes or months"
                                                           : "";
-    return Error{"'" + std::string(text) + "' is not a duration" + cause +
-                 " (examples: 500ms, 3s, 2m, 1h or 1h30m)"};
+    return Error{fmt::format("'{}' is not a duration{} (examples: 500ms, 3s, 2m, 1h or 1h30m)",
+                             text, cause)};
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 #include "agent/platform/format/input.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <limits>
 
@@ -105,8 +107,8 @@ std::string pair_list_warning(std::string_view text) {
     const std::size_t comma = pair ? pair->second.find(',') : std::string::npos;
     if (comma == std::string::npos || pair->second.find('=', comma) == std::string::npos)
         return {};
-    return "'" + std::string(text) + "' is the single tag '" + pair->first + "' with the value '" +
-           pair->second + "' (give each tag separately)";
+    return fmt::format("'{}' is the single tag '{}' with the value '{}' (give each tag separately)",
+                       text, pair->first, pair->second);
 }
 
 std::string octal_warning(std::string_view text) {
@@ -114,8 +116,9 @@ std::string octal_warning(std::string_view text) {
     const std::optional<std::uint64_t> octal = parse_integer<std::uint64_t>(text, 8);
     if (!text.starts_with('0') || !octal || octal == parse_integer<std::uint64_t>(text))
         return {};
-    return "'" + std::string(text) + "' is read as the octal number " + std::to_string(*octal) +
-           " (remove the leading zero for a decimal number)";
+    return fmt::format(
+        "'{}' is read as the octal number {} (remove the leading zero for a decimal number)", text,
+        *octal);
 }
 
 }  // namespace muster::format

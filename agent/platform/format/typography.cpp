@@ -1,5 +1,7 @@
 #include "agent/platform/format/typography.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <span>
@@ -39,8 +41,8 @@ std::string dash_advice(std::string_view word) {
     if (is_plain(option) || !is_plain(name))
         return {};
     const char* const hyphens = name.empty() ? "- or --" : name.size() == 1 ? "-" : "--";
-    return "'" + std::string(option) + "' has a typographic dash (type " + hyphens +
-           std::string(name) + " with the hyphen key)";
+    return fmt::format("'{}' has a typographic dash (type {}{} with the hyphen key)", option,
+                       hyphens, name);
 }
 
 std::string quote_advice(std::string_view word) {

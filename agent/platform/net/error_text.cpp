@@ -1,5 +1,7 @@
 #include "agent/platform/net/error_text.h"
 
+#include <fmt/format.h>
+
 #include "swim/base/ascii.h"
 
 namespace muster::net {
@@ -17,16 +19,19 @@ std::string lowercase_message(const std::error_code& error) {
 }  // namespace
 
 std::string bind_error_text(const Endpoint& address, const std::error_code& error) {
-    std::string text = "cannot bind " + address.to_string() + ": " + lowercase_message(error);
+    std::string text =
+        fmt::format("cannot bind {}: {}", address.to_string(), lowercase_message(error));
     if (error == std::errc::address_in_use)
         return text + " (is another musterd or serf running? see --bind)";
-    if (error == std::errc::address_not_available)
-        return text + " (" + address.ip_text() + " is not an address of this host; see --bind)";
+    if (error == std::errc::address_not_available) {
+        return fmt::format("{} ({} is not an address of this host; see --bind)", text,
+                           address.ip_text());
+    }
     if (error == std::errc::permission_denied)
         return text + " (ports below 1024 need root or CAP_NET_BIND_SERVICE; see --bind)";
     if (error == std::errc::address_family_not_supported) {
-        return text + " (this host has no " + (address.is_ipv4() ? "IPv4" : "IPv6") +
-               "; see --bind)";
+        return fmt::format("{} (this host has no {}; see --bind)", text,
+                           address.is_ipv4() ? "IPv4" : "IPv6");
     }
     return text + " (see --bind)";
 }
@@ -48,7 +53,8 @@ std::string dial_error_text(const std::error_code& error) {
 }
 
 std::string send_error_text(const Endpoint& to, const std::error_code& error) {
-    return "sending to " + to.plain().to_string() + " failed: " + lowercase_message(error);
+    return fmt::format("sending to {} failed: {}", to.plain().to_string(),
+                       lowercase_message(error));
 }
 
 std::string send_error_advice(const std::error_code& error) {

@@ -1,5 +1,7 @@
 #include "agent/platform/net/host_port.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "swim/base/ascii.h"
@@ -43,8 +45,8 @@ Result<HostPort> parse_host_port(std::string_view text, std::uint16_t default_po
         const std::string_view digits = text.substr(colon + 1);
         const auto number = parse_integer<std::uint16_t>(digits);
         if (!number || is_ip) {
-            return Error{"'" + std::string(digits) + "' in '" + std::string(text) +
-                         "' is not a port (a number from 0 to 65535 is expected)"};
+            return Error{fmt::format(
+                "'{}' in '{}' is not a port (a number from 0 to 65535 is expected)", digits, text)};
         }
         port = *number;
     }

@@ -1,5 +1,7 @@
 #include "agent/platform/net/seed.h"
 
+#include <fmt/format.h>
+
 #include "agent/platform/net/host_port.h"
 #include "swim/base/ascii.h"
 #include "swim/base/integers.h"
@@ -40,8 +42,8 @@ Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port) {
         const std::string_view port = rest.substr(colon + 1);
         seed.port = parse_integer<std::uint16_t>(port).value_or(0);
         if (seed.port == 0) {
-            return Error{"'" + std::string(text) + "' is not a seed: '" + std::string(port) +
-                         "' is not a port (1 to 65535)"};
+            return Error{
+                fmt::format("'{}' is not a seed: '{}' is not a port (1 to 65535)", text, port)};
         }
         if (host.empty()) {
             seed.literal = *Endpoint::parse("127.0.0.1", seed.port);

@@ -1,6 +1,7 @@
 #include "agent/platform/os/append_to_file.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -22,14 +23,14 @@ Result<void> append_to_file(const std::string& path, std::size_t size, BytesView
         ::open(target->c_str(), O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     struct stat status{};
     if (!file || ::fstat(file.get(), &status) != 0)
-        return Error{"cannot open " + path + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot open {}: {}", path, errno_text(errno))};
     if (std::cmp_not_equal(status.st_size, size))
         return Error{"cannot append to " + path + ": another program has changed it"};
     if (write_all(file.get(), content) && ::fdatasync(file.get()) == 0)
         return {};
     const std::string reason = errno_text(errno);
     std::ignore = ::ftruncate(file.get(), status.st_size);  // a failed write must not return later
-    return Error{"cannot write " + path + ": " + reason};
+    return Error{fmt::format("cannot write {}: {}", path, reason)};
 }
 
 }  // namespace muster::os

@@ -1,5 +1,6 @@
 #include "agent/platform/os/directories.h"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -27,7 +28,7 @@ Result<void> make_directory(const std::string& path, unsigned mode, const std::s
         S_ISDIR(found.st_mode)) {
         return {};
     }
-    return Error{"cannot create directory " + path + ": " + error.message() + " (" + hint + ")"};
+    return Error{fmt::format("cannot create directory {}: {} ({})", path, error.message(), hint)};
 }
 
 }  // namespace muster::os

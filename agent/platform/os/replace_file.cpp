@@ -1,6 +1,7 @@
 #include "agent/platform/os/replace_file.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,9 +28,9 @@ Result<void> write_new(const std::string& path, BytesView content, mode_t mode) 
     const Descriptor file(
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode));
     if (!file)
-        return Error{"cannot create " + path + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot create {}: {}", path, errno_text(errno))};
     if (!write_all(file.get(), content) || ::fsync(file.get()) != 0)
-        return Error{"cannot write " + path + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot write {}: {}", path, errno_text(errno))};
     return {};
 }
 
@@ -74,7 +75,7 @@ Result<StagedFile> StagedFile::write(const std::string& path, BytesView content,
 
 Result<void> StagedFile::commit() {
     if (std::rename(temp_path_.c_str(), target_.c_str()) != 0)
-        return Error{"cannot replace " + target_ + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot replace {}: {}", target_, errno_text(errno))};
     temp_path_.clear();
     return sync_replacement(target_);
 }
@@ -95,7 +96,7 @@ Result<void> can_replace(const std::string& path) {
         return target.error();
     const std::string folder = directory_of(*target);
     if (::access(folder.c_str(), W_OK | X_OK) != 0)
-        return Error{"cannot write to " + folder + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot write to {}: {}", folder, errno_text(errno))};
     return {};
 }
 

@@ -1,5 +1,6 @@
 #include "agent/platform/os/trusted_path.h"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -56,7 +57,7 @@ Result<void> check_trusted_path(const std::string& path, uid_t user) {
         struct stat file{};
         const int failure = ::lstat(name.c_str(), &file) == 0 ? 0 : errno;
         if (failure != 0 && failure != ENOENT && failure != ENOTDIR)
-            return Error{"cannot check " + name.string() + ": " + errno_text(failure)};
+            return Error{fmt::format("cannot check {}: {}", name.string(), errno_text(failure))};
         // Another user can create a missing name there, or link or move one of root's files to it.
         if (is_shared && !S_ISDIR(file.st_mode)) {
             return Error{"other users can add files to " + directory.string() +
@@ -77,7 +78,7 @@ Result<void> check_trusted_path(const std::string& path, uid_t user) {
         is_shared = lets_others_write(file);
     }
     if (error)
-        return Error{"cannot check " + path + ": " + error.message()};
+        return Error{fmt::format("cannot check {}: {}", path, error.message())};
     return {};
 }
 

@@ -1,6 +1,7 @@
 #include "agent/platform/process/child.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
@@ -33,7 +34,8 @@ constexpr int reap_timeout_ms = 10;
 constexpr int unknown_status = 255;
 
 Error error_of(const std::string& what, const Command& command, int error) {
-    std::string text = what + " for " + command.arguments.front() + ": " + errno_text(error);
+    std::string text =
+        fmt::format("{} for {}: {}", what, command.arguments.front(), errno_text(error));
     if (error == EMFILE)
         text += " (raise the open file limit: ulimit -n, LimitNOFILE=)";
     if (error == EAGAIN)

@@ -1,6 +1,7 @@
 #include "agent/platform/process/program.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -94,15 +95,16 @@ Result<Program> Program::prepare(std::vector<std::string> arguments,
     const std::string name = arguments.front();
     for (std::size_t i = 0; i < arguments.size(); ++i) {
         if (contains_nul(arguments[i])) {
-            return Error{"cannot run " + name.substr(0, name.find('\0')) + ": word " +
-                         std::to_string(i + 1) + " of the command contains a NUL byte (encode it)"};
+            return Error{
+                fmt::format("cannot run {}: word {} of the command contains a NUL byte (encode it)",
+                            name.substr(0, name.find('\0')), i + 1)};
         }
     }
     for (const std::string& variable : environment) {
         if (contains_nul(variable)) {
-            return Error{"cannot run " + name + ": the variable " +
-                         variable.substr(0, variable.find_first_of(std::string_view("=\0", 2))) +
-                         " contains a NUL byte (encode it)"};
+            return Error{fmt::format(
+                "cannot run {}: the variable {} contains a NUL byte (encode it)", name,
+                variable.substr(0, variable.find_first_of(std::string_view("=\0", 2))))};
         }
     }
     if (contains_nul(directory))

@@ -1,6 +1,7 @@
 #include "agent/platform/process/supervisor.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -490,9 +491,9 @@ private:
     [[noreturn]] void finish() const {
         if (!killed_.empty()) {
             // Only the commands that hold a lease have --grace.
-            print_warning("killed " + killed_ +
-                          ", which did not stop within the grace period; output may be incomplete" +
-                          (terminate_at_ == never ? "" : " (see --grace)"));
+            print_warning(fmt::format(
+                "killed {}, which did not stop within the grace period; output may be incomplete{}",
+                killed_, terminate_at_ == never ? "" : " (see --grace)"));
         }
         report_and_exit(report_, exit_);
     }

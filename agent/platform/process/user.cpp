@@ -1,5 +1,6 @@
 #include "agent/platform/process/user.h"
 
+#include <fmt/format.h>
 #include <grp.h>
 #include <linux/limits.h>
 #include <pwd.h>
@@ -18,8 +19,9 @@ Result<User> find_user(const std::string& name) {
     const int error = uid ? getpwuid_r(*uid, &entry, buffer.data(), buffer.size(), &found)
                           : getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
     if (found == nullptr) {
-        return Error{error != 0 ? "cannot look up the user '" + name + "': " + errno_text(error)
-                                : "this host has no user '" + name + "'"};
+        return Error{error != 0
+                         ? fmt::format("cannot look up the user '{}': {}", name, errno_text(error))
+                         : "this host has no user '" + name + "'"};
     }
     std::vector<gid_t> groups(NGROUPS_MAX);
     int count = NGROUPS_MAX;

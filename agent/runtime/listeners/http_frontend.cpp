@@ -1,5 +1,7 @@
 #include "agent/runtime/listeners/http_frontend.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <utility>
@@ -124,9 +126,10 @@ std::size_t HttpFrontend::reserve_clients(std::size_t requested, std::size_t des
     const std::size_t clients = std::min(
         requested, std::max((limit - std::min(limit, taken)) / descriptors_each, min_http_clients));
     if (clients < requested) {
-        log_.warn("HTTP is limited to " + std::to_string(clients) +
-                  " concurrent clients because the file descriptor limit is " +
-                  std::to_string(limit) + " (raise LimitNOFILE or ulimit -n)");
+        log_.warn(
+            fmt::format("HTTP is limited to {} concurrent clients because the file descriptor "
+                        "limit is {} (raise LimitNOFILE or ulimit -n)",
+                        clients, limit));
     }
     client_descriptors_ += clients * descriptors_each;
     return clients;
@@ -164,9 +167,10 @@ Result<void> HttpFrontend::add_consul(api::Server& api_server) {
     const Endpoint bound = os::local_endpoint(site->socket.get());
     log_.info("serving Consul's discovery API at http://" + bound.to_string() + "/");
     if (!bound.is_loopback()) {
-        log_.warn("Consul's API is open to other hosts: anyone who can reach " + bound.to_string() +
-                  " can read members, services and their tags" +
-                  (kv != consul::KvMode::Off ? ", and the shared settings" : ""));
+        log_.warn(fmt::format(
+            "Consul's API is open to other hosts: anyone who can reach {} can read members, "
+            "services and their tags{}",
+            bound.to_string(), kv != consul::KvMode::Off ? ", and the shared settings" : ""));
     }
     add(*std::move(site));
     return {};
@@ -203,8 +207,8 @@ void HttpFrontend::log_addresses() {
         }
     }
     if (config_.dns.enabled()) {
-        log_.info("serving DNS for " + config_.dns.domain + " at " +
-                  server_.dns_bound().to_string());
+        log_.info(fmt::format("serving DNS for {} at {}", config_.dns.domain,
+                              server_.dns_bound().to_string()));
     }
 }
 

@@ -1,6 +1,7 @@
 #include "agent/storage/backup/collect.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -54,7 +55,7 @@ Result<std::vector<std::string>> add_remaining_files(const std::string& director
         archive.files[name] = *std::move(content);
     }
     if (error)
-        return Error{"cannot list " + directory + ": " + error.message()};
+        return Error{fmt::format("cannot list {}: {}", directory, error.message())};
     std::ranges::sort(unknown);
     return unknown;
 }

@@ -1,5 +1,6 @@
 #include "agent/storage/backup/restore.h"
 
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -101,7 +102,7 @@ Result<std::vector<std::string>> names_in(const std::string& directory) {
         names.push_back(entry->path().filename());
     }
     if (error)
-        return Error{"cannot list " + directory + ": " + error.message()};
+        return Error{fmt::format("cannot list {}: {}", directory, error.message())};
     return names;
 }
 
@@ -114,7 +115,7 @@ Result<void> give_to_owner(const std::string& directory, const std::string& path
     if (::geteuid() == 0 && (::stat(directory.c_str(), &owner) != 0 ||
                              ::lchown(path.c_str(), owner.st_uid, owner.st_gid) != 0)) {
         const std::string reason = errno_text(errno);
-        return Error{"cannot change the owner of " + path + ": " + reason};
+        return Error{fmt::format("cannot change the owner of {}: {}", path, reason)};
     }
     return {};
 }
@@ -124,7 +125,7 @@ Result<std::string> make_subdirectory(const std::string& directory, const char* 
     if (::mkdtemp(path.data()) != nullptr)
         return path;
     const std::string reason = errno_text(errno);
-    return Error{"cannot write to " + directory + ": " + reason};
+    return Error{fmt::format("cannot write to {}: {}", directory, reason)};
 }
 
 Result<void> move_files(const std::vector<std::string>& names, const fs::path& from,
@@ -132,8 +133,10 @@ Result<void> move_files(const std::vector<std::string>& names, const fs::path& f
     for (const std::string& name : names) {
         if (std::rename((from / name).c_str(), (to / name).c_str()) != 0) {
             const std::string reason = errno_text(errno);
-            return Error{"cannot move " + (from / name).string() + ": " + reason +
-                         " (the restore is incomplete: repeat it before you start musterd)"};
+            return Error{
+                fmt::format("cannot move {}: {} (the restore is incomplete: repeat it before you "
+                            "start musterd)",
+                            (from / name).string(), reason)};
         }
     }
     return os::sync_replacement(to / ".");
@@ -216,7 +219,7 @@ Result<Restored> restore(Archive archive, const std::string& directory, std::uin
     if (fs::create_directories(directory, error))
         fs::permissions(directory, fs::perms::owner_all, error);
     if (error)
-        return Error{"cannot create " + directory + ": " + error.message()};
+        return Error{fmt::format("cannot create {}: {}", directory, error.message())};
     // The lock comes before any read, because the hooks of a running agent can swap the files.
     const Result<store::DataDir> locked = store::DataDir::lock(directory, "stop it first");
     if (!locked)

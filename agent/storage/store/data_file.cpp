@@ -1,5 +1,7 @@
 #include "agent/storage/store/data_file.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <system_error>
 
@@ -84,7 +86,7 @@ Result<Bytes> DataFile::load() {
         is_log_ = is_log;
         return *std::move(sections);
     }
-    loss_ = path_ + " " + problem + " and was moved to " + set_aside(path_);
+    loss_ = fmt::format("{} {} and was moved to {}", path_, problem, set_aside(path_));
     return Bytes();
 }
 

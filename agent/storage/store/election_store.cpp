@@ -1,5 +1,7 @@
 #include "agent/storage/store/election_store.h"
 
+#include <fmt/format.h>
+
 #include <filesystem>
 #include <utility>
 
@@ -69,11 +71,10 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     }
     ElectionFile::Opened opened = ElectionFile::open(path, node_name);
     if (opened.found.newer_version) {
-        return Error{
-            "cannot use " + path + ": its format is version " +
-            std::to_string(*opened.found.newer_version) +
-            ", but this musterd supports only versions 1 and 2 (run the musterd version that "
-            "wrote it, or use a different --data-dir)"};
+        return Error{fmt::format(
+            "cannot use {}: its format is version {}, but this musterd supports only versions 1 "
+            "and 2 (run the musterd version that wrote it, or use a different --data-dir)",
+            path, *opened.found.newer_version)};
     }
     // Only a candidate overwrites a damaged file. Any other agent would report it at every start.
     check_for_loss(opened.has_state, opened.is_damaged && candidate);

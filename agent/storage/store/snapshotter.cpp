@@ -1,5 +1,7 @@
 #include "agent/storage/store/snapshotter.h"
 
+#include <fmt/format.h>
+
 #include <cstdlib>
 #include <iterator>
 
@@ -121,8 +123,8 @@ void Snapshotter::tick(TimePoint now, Node& node) {
 
 void Snapshotter::on_write_timeout() {
     write_deadline_ = never;
-    last_error_ = "a write to " + directory_ + " has been stalled for " +
-                  std::to_string(write_timeout / std::chrono::seconds(1)) + " s (check the disk)";
+    last_error_ = fmt::format("a write to {} has been stalled for {} s (check the disk)",
+                              directory_, write_timeout / std::chrono::seconds(1));
     log_(Notice::Level::Error, last_error_ + "; membership is unaffected");
     for (Callbacks* all : {&current_callbacks_, &next_callbacks_})
         for (const auto& callback : std::exchange(*all, {}))

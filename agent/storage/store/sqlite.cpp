@@ -1,6 +1,7 @@
 #include "agent/storage/store/sqlite.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -201,7 +202,7 @@ Result<Bytes> Database::copy(const std::string& path) const {
         return Error{path + " exceeds the 512 MiB that a backup can hold (see journal.max_size)"};
     // sqlite3_serialize() fills a page that it cannot read with zeros.
     if (const std::optional<DbFault> damage = check_pages(*this))
-        return Error{"cannot read " + path + ": " + damage->text};
+        return Error{fmt::format("cannot read {}: {}", path, damage->text)};
     const std::unique_ptr<void, void (*)(void*)> image(sqlite3_serialize(get(), "main", &size, 0),
                                                        &sqlite3_free);
     const Error out_of_memory{"cannot copy " + path + ": out of memory"};
@@ -246,9 +247,10 @@ std::optional<DbFault> read_version(const Database& db, std::int64_t max_version
         return db.fault();
     version = statement.number(0);
     if (version > max_version) {
-        return DbFault{DbFault::Kind::Newer, "its schema is version " + std::to_string(version) +
-                                                 ", but this musterd supports up to version " +
-                                                 std::to_string(max_version)};
+        return DbFault{
+            DbFault::Kind::Newer,
+            fmt::format("its schema is version {}, but this musterd supports up to version {}",
+                        version, max_version)};
     }
     return std::nullopt;
 }

@@ -1,5 +1,6 @@
 #include "agent/storage/store/state_db.h"
 
+#include <fmt/format.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
 
@@ -44,7 +45,7 @@ std::optional<DbFault> open_database(Database& db, const std::string& path, Data
 }
 
 Error cannot_write(const std::string& path, const DbFault& fault) {
-    return Error{"cannot write " + path + ": " + fault.text};
+    return Error{fmt::format("cannot write {}: {}", path, fault.text)};
 }
 
 }  // namespace
@@ -75,22 +76,25 @@ Result<StateDb::Opened> StateDb::open(const std::string& path, std::int64_t wall
     };
     std::optional<DbFault> fault = load(Database::Mode::Write);
     if (fault && fault->kind == DbFault::Kind::Damaged) {
-        out.warnings.push_back(path + " is damaged (" + fault->text + "): moved to " +
-                               set_aside(path) + "; starting without the saved state");
+        out.warnings.push_back(
+            fmt::format("{} is damaged ({}): moved to {}; starting without the saved state", path,
+                        fault->text, set_aside(path)));
         fault = load(Database::Mode::Write);
     }
     if (!fault)
         return out;
     if (fault->kind == DbFault::Kind::Newer) {
-        return Error{"cannot use " + path + ": " + fault->text +
-                     " (run the musterd version that wrote it, or use a different --data-dir)"};
+        return Error{
+            fmt::format("cannot use {}: {} (run the musterd version that wrote it, or use a "
+                        "different --data-dir)",
+                        path, fault->text)};
     }
     out.failure = cannot_write(path, *fault);
     fault = load(Database::Mode::Read);
     connection.reset();
     if (fault && had_state && out.warnings.empty()) {
-        out.warnings.push_back("cannot read " + path + ": " + fault->text +
-                               "; starting without the saved state");
+        out.warnings.push_back(
+            fmt::format("cannot read {}: {}; starting without the saved state", path, fault->text));
     }
     return out;
 }
@@ -117,8 +121,8 @@ Result<void> StateDb::save(const SnapshotDelta& delta) {
         return {};
     if (fault->kind == DbFault::Kind::Damaged) {
         was_set_aside_ = true;
-        return Error{path_ + " is damaged (" + fault->text + "): moved to " + set_aside(path_) +
-                     "; a new file will be created"};
+        return Error{fmt::format("{} is damaged ({}): moved to {}; a new file will be created",
+                                 path_, fault->text, set_aside(path_))};
     }
     return cannot_write(path_, *fault);
 }
@@ -129,7 +133,7 @@ Result<Bytes> StateDb::copy() {
     // Writes are failing, but the file has the last one that succeeded.
     Database db;
     if (const auto fault = open_database(db, path_, Database::Mode::Read))
-        return Error{"cannot read " + path_ + ": " + fault->text};
+        return Error{fmt::format("cannot read {}: {}", path_, fault->text)};
     return db.copy(path_);
 }
 

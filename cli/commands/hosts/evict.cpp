@@ -1,5 +1,7 @@
 #include "cli/commands/hosts/evict.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/frontends/api/protocol/leader.h"
@@ -116,10 +118,10 @@ private:
         const auto left =
             static_cast<std::uint64_t>(std::ranges::count_if(election_.voters, stays));
         if (left < election_.needed && election_.reachable >= election_.needed) {
-            all.push_back("only " + std::to_string(left) + " of " +
-                          std::to_string(election_.voters.size()) +
-                          " voters will remain, so there will be no leader and no locks (add or "
-                          "remove a voter first)");
+            all.push_back(
+                fmt::format("only {} of {} voters will remain, so there will be no leader and no "
+                            "locks (add or remove a voter first)",
+                            left, election_.voters.size()));
         } else if (ends_majority_for_good()) {
             all.push_back("without " + format::printable(change_.evicted) +
                           ", too few voters will remain for a leader, even if all others return "
@@ -212,9 +214,10 @@ private:
                 "\"Recover from a lost majority\" in docs/maintain.md.\n";
         }
         if (!election_.voters.empty()) {
-            text += "  - If `muster locks` shows a hold that " + name +
-                    " kept, release it with `muster unlock LOCK " +
-                    shell_option("--member", change_.evicted) + "`.\n";
+            text += fmt::format(
+                "  - If `muster locks` shows a hold that {} kept, release it with `muster unlock "
+                "LOCK {}`.\n",
+                name, shell_option("--member", change_.evicted));
         } else {
             text += "  - If an agent still runs as " + name +
                     ", stop it. It exits by itself only once it reaches a member.\n";

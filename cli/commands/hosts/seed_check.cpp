@@ -1,5 +1,6 @@
 #include "cli/commands/hosts/seed_check.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <array>
@@ -53,11 +54,11 @@ Result<void> check_with_seeds(const Context& context, const hosts::Identity& ide
             refused_by = seed;
     }
     if (refused_by) {
-        return Error{"the host list at " + refused_by->to_string() +
-                     " does not include this identity: '" + identity.name +
-                     "' was evicted, or the list was replaced (run `muster invite " +
-                     shell_argument(identity.name) +
-                     "` again, with --readmit if it was evicted, and enrol with its output)"};
+        return Error{
+            fmt::format("the host list at {} does not include this identity: '{}' was evicted, or "
+                        "the list was replaced (run `muster invite {}` again, with --readmit if it "
+                        "was evicted, and enrol with its output)",
+                        refused_by->to_string(), identity.name, shell_argument(identity.name))};
     }
     if (!identity.seeds.empty()) {
         context.warn(

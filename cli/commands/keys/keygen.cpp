@@ -1,6 +1,7 @@
 #include "cli/commands/keys/keygen.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -35,7 +36,7 @@ struct GenerateKey final : Command {
         if (auto result = write_new_keyring(path, key); !result)
             return context.fail(result.error());
         if (!context.json())
-            return context.print("wrote new key " + fingerprint(key) + " to " + path + "\n");
+            return context.print(fmt::format("wrote new key {} to {}\n", fingerprint(key), path));
         return context.print(api::json_object([&](format::JsonEncoder& json) {
             json.text_field("keyring", path);
             json.text_field("fingerprint", fingerprint(key));
@@ -75,7 +76,7 @@ Result<void> write_new_keyring(const std::string& path, const std::string& key) 
     if (written)
         return {};
     ::unlink(path.c_str());
-    return Error{"cannot write the keyring file " + path + ": " + errno_text(error)};
+    return Error{fmt::format("cannot write the keyring file {}: {}", path, errno_text(error))};
 }
 
 void add_keygen_command(CommandTable& table) {

@@ -1,5 +1,7 @@
 #include "cli/commands/keys/keys.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/platform/format/saved_text.h"
@@ -103,8 +105,7 @@ struct KeyStatus final : ClientCommand {
 
 std::string keys_text(const api::KeysReply& reply) {
     const std::string of_all = " of " + std::to_string(reply.members);
-    std::string text =
-        "succeeded on " + std::to_string(success_count(reply)) + of_all + " members\n";
+    std::string text = fmt::format("succeeded on {}{} members\n", success_count(reply), of_all);
     if (reply.keys) {
         std::optional<api::CountMap> primaries = reply.primary_keys;  // Serf does not report them
         std::vector<Row> rows{primaries ? Row{"KEY", "INSTALLED", "PRIMARY"}

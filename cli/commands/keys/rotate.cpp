@@ -1,5 +1,7 @@
 #include "cli/commands/keys/rotate.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -110,8 +112,8 @@ Result<ExitStatus> RotateKeys::rotate(const Context& context, Client& client) {
     }
     warn_of_lockout(context, absent_members(*members, force_), "by a rotation");
     report(context,
-           "rotating from key " + fingerprint(rotation_.from) + " to key " +
-               fingerprint(rotation_.to) + "\n",
+           fmt::format("rotating from key {} to key {}\n", fingerprint(rotation_.from),
+                       fingerprint(rotation_.to)),
            "begin");
     Kind previous = Kind::Done;
     for (int attempt = 1;; ++attempt) {
@@ -153,8 +155,8 @@ Result<void> RotateKeys::perform(const Context& context, Client& client, Kind st
     if (step == Kind::Use && !outcome->error)
         known_primary_ = rotation_.to;
     const api::KeysReply& reply = outcome->reply;
-    std::string text = describe(step) + ": " + std::to_string(success_count(reply)) + " of " +
-                       std::to_string(reply.members) + "\n";
+    std::string text =
+        fmt::format("{}: {} of {}\n", describe(step), success_count(reply), reply.members);
     for (const auto& [name, message] : reply.messages)
         text += "  " + format::printable(name) + ": " + format::printable(message) + "\n";
     report(context, text, to_string(step), reply.silent.value_or(std::vector<Bytes>()));
@@ -163,8 +165,8 @@ Result<void> RotateKeys::perform(const Context& context, Client& client, Kind st
 
 std::string RotateKeys::done_text(std::span<const Bytes> skipped,
                                   std::span<const Bytes> absent) const {
-    std::string text = "done: the primary key is " + fingerprint(rotation_.to) + ", and " +
-                       fingerprint(rotation_.from) + " was removed\n";
+    std::string text = fmt::format("done: the primary key is {}, and {} was removed\n",
+                                   fingerprint(rotation_.to), fingerprint(rotation_.from));
     if (skipped.empty() && absent.empty())
         return text;
     if (!skipped.empty()) {

@@ -1,5 +1,7 @@
 #include "cli/commands/keys/rotation_plan.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "cli/commands/keys/fingerprint.h"
@@ -21,7 +23,7 @@ api::CountMap primary_counts(std::span<const MemberKeys> members) {
 
 std::string primary_counts_text(const api::CountMap& counts) {
     return join(counts, ", ", [](const auto& each) {
-        return fingerprint(each.first) + " (primary on " + std::to_string(each.second) + ")";
+        return fmt::format("{} (primary on {})", fingerprint(each.first), each.second);
     });
 }
 
@@ -120,8 +122,9 @@ Result<Bytes> begin_rotation(std::span<const MemberKeys> members) {
     if (keys.empty())
         return no_keys_error(members);
     if (const auto pairs = successor_pairs(keys); !pairs.empty()) {
-        return Error{"a rotation is in progress from " + fingerprint(pairs.front().from) + " to " +
-                     fingerprint(pairs.front().to) + ": complete it with --resume"};
+        return Error{
+            fmt::format("a rotation is in progress from {} to {}: complete it with --resume",
+                        fingerprint(pairs.front().from), fingerprint(pairs.front().to))};
     }
     api::CountMap primaries = keys;
     std::erase_if(primaries, [](const auto& entry) { return entry.second == 0; });
@@ -159,8 +162,8 @@ Result<std::optional<Rotation>> find_rotation(std::span<const MemberKeys> member
     const auto to = std::ranges::find_if(
         keys, [&](const auto& entry) { return fingerprint(entry.first) == to_fingerprint; });
     if (to == keys.end()) {
-        return Error{"no member has a key with the fingerprint '" + to_fingerprint +
-                     "'; the keys are " + listing};
+        return Error{fmt::format("no member has a key with the fingerprint '{}'; the keys are {}",
+                                 to_fingerprint, listing)};
     }
     if (keys.size() > 2)
         return too_many;

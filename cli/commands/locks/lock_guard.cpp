@@ -2,6 +2,8 @@
 // leased_command.h runs the command.
 #include "cli/commands/locks/lock_guard.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -158,7 +160,8 @@ void LockGuard::report_wait() {
     // After an outage, all waiters would list the whole queue at once and overload the new leader.
     const bool is_repeat =
         kind == to_string(locks::Reason::Full) && std::exchange(has_listed_, true);
-    context_.warn("waiting for " + label_ + ": " + (is_repeat ? "no slot is free" : wait_reason()));
+    context_.warn(
+        fmt::format("waiting for {}: {}", label_, is_repeat ? "no slot is free" : wait_reason()));
 }
 
 // A slot that is being turned into a kept hold is no longer waited for.
@@ -196,8 +199,9 @@ std::optional<RunExit> LockGuard::check_progress() {
     const ExitStatus status = failure_ ? ExitStatus::Error : ExitStatus::No;
     if (!options_.wait)
         return not_run(status, wait_reason());
-    return not_run(status, "timed out after " + format::duration_to_string(*options_.wait) +
-                               " waiting for " + label_ + ": " + wait_reason());
+    return not_run(status,
+                   fmt::format("timed out after {} waiting for {}: {}",
+                               format::duration_to_string(*options_.wait), label_, wait_reason()));
 }
 
 std::optional<RunExit> LockGuard::wait_for_grant() {

@@ -1,5 +1,7 @@
 #include "cli/commands/locks/locks.h"
 
+#include <fmt/format.h>
+
 #include <chrono>
 
 #include "agent/frontends/api/protocol/locks.h"
@@ -28,7 +30,7 @@ Check whole_seconds(Duration min, Duration max, std::string_view range) {
             return error;
         if (value >= min && value <= max && value % std::chrono::seconds(1) == Duration::zero())
             return {};
-        return "expected " + std::string(range) + " in whole seconds, got '" + text + "'";
+        return fmt::format("expected {} in whole seconds, got '{}'", range, text);
     };
 }
 

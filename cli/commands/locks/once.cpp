@@ -1,5 +1,9 @@
 #include "cli/commands/locks/once.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
 #include "agent/features/locks/jobs.h"
 #include "agent/frontends/api/protocol/status.h"
 #include "cli/commands/leased_command.h"
@@ -81,11 +85,10 @@ ExitStatus skip_taken(const Context& context, const OnceOptions& options,
         if (!is_repeat)
             return context.fail("not run: " + is_repeat.error().text);
         if (*is_repeat) {
-            context.warn("not run: " + period +
-                         " has already failed on this host, with exit code " +
-                         std::to_string(*reply.exit_code) +
-                         " (to run it again, first run `muster jobs remove " +
-                         shell_argument(options.name) + "`)");
+            context.warn(
+                fmt::format("not run: {} has already failed on this host, with exit code {} (to "
+                            "run it again, first run `muster jobs remove {}`)",
+                            period, *reply.exit_code, shell_argument(options.name)));
             return static_cast<ExitStatus>(*reply.exit_code);
         }
     }

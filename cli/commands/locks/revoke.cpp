@@ -1,5 +1,7 @@
 // `muster revoke` ends the lease of a stuck holder.
 
+#include <fmt/format.h>
+
 #include "agent/platform/format/duration.h"
 #include "cli/commands/locks/locks.h"
 #include "cli/commands/locks/retry.h"
@@ -34,8 +36,9 @@ struct RevokeCommand final : Command {
         if (!reply)
             return context.fail(reply.error());
         if (reply->state == locks::State::Kept) {
-            return context.fail(holder->member + " keeps " + label() +
-                                ", so it has no lease to revoke (see `muster unlock --help`)");
+            return context.fail(fmt::format(
+                "{} keeps {}, so it has no lease to revoke (see `muster unlock --help`)",
+                holder->member, label()));
         }
         return report(context, *holder, *reply);
     }
@@ -80,8 +83,9 @@ struct RevokeCommand final : Command {
         if (holders.empty())
             return Error{label() + " has no such holder (see `muster locks`)"};
         if (holders.size() > 1) {
-            return Error{std::to_string(holders.size()) + " holders of " + label() +
-                         " match: choose one with --member or --token (see `muster locks`)"};
+            return Error{fmt::format(
+                "{} holders of {} match: choose one with --member or --token (see `muster locks`)",
+                holders.size(), label())};
         }
         return holders.front();
     }
@@ -98,12 +102,13 @@ struct RevokeCommand final : Command {
             }));
         }
         const std::string hold =
-            label() + " on " + holder.member + " (token " + std::to_string(holder.token) + ")";
+            fmt::format("{} on {} (token {})", label(), holder.member, holder.token);
         const Duration left = std::chrono::ceil<std::chrono::seconds>(reply.grace);
         const std::string within =
             left == Duration::zero() ? "" : " within " + format::duration_to_string(left);
-        const std::string text = revoked ? "revoked " + hold + "; its slot is free" + within
-                                         : hold + " has already ended";
+        const std::string text = revoked
+                                     ? fmt::format("revoked {}; its slot is free{}", hold, within)
+                                     : hold + " has already ended";
         return context.print(format::printable(text) + "\n");
     }
 };

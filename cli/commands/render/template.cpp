@@ -1,5 +1,7 @@
 #include "cli/commands/render/template.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
@@ -162,7 +164,7 @@ private:
 
     Error error_at(std::size_t offset, const std::string& text) const {
         const std::string_view before = std::string_view(source_).substr(0, offset);
-        return Error{"line " + std::to_string(1 + std::ranges::count(before, '\n')) + ": " + text};
+        return Error{fmt::format("line {}: {}", 1 + std::ranges::count(before, '\n'), text)};
     }
 
     Result<void> check_children(const Node& parent) {

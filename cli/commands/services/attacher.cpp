@@ -1,5 +1,7 @@
 #include "cli/commands/services/attacher.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -95,8 +97,8 @@ void Attacher::run_until_cancelled() {
         const Result<void> result = link_.request(
             [this, is_new = !link_.is_connected()](Client& to) { return try_attach(to, is_new); });
         if (!result && !is_cancelled()) {
-            log_.failed("cannot attach " + label_of(request_) + ": " + result.error().text +
-                        "; retrying");
+            log_.failed(fmt::format("cannot attach {}: {}; retrying", label_of(request_),
+                                    result.error().text));
         }
         // An agent that is exiting or starting causes a few errors of any kind.
         failures_ = !result && result.error().code != ErrorCode::NoAgent ? failures_ + 1 : 0;
@@ -117,8 +119,8 @@ Result<void> Attacher::try_attach(Client& client, bool is_new) {
     const std::string address = endpoint_.to_string();
     if (!api::Connection::open_tcp(address, Clock::now() + port_timeout, cancel_fd_)) {
         if (Clock::now() - started_ >= slow_start && !is_cancelled()) {
-            log_.failed("waiting for " + address + " to accept connections before attaching " +
-                        label_of(request_));
+            log_.failed(fmt::format("waiting for {} to accept connections before attaching {}",
+                                    address, label_of(request_)));
         }
         return {};
     }

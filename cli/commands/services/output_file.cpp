@@ -1,6 +1,7 @@
 #include "cli/commands/services/output_file.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <linux/limits.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -69,7 +70,7 @@ Result<void> overwrite_in_place(const std::string& path, const std::string& cont
                  errno == EOPNOTSUPP);
     if (!has_room || !os::write_all(file.get(), content) || ::ftruncate(file.get(), size) != 0 ||
         ::fsync(file.get()) != 0) {
-        return Error{"cannot write " + path + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot write {}: {}", path, errno_text(errno))};
     }
     return {};
 }
@@ -82,12 +83,12 @@ Result<bool> replace_through(const std::string& temporary, const std::string& ta
     const os::Descriptor file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
                                      old != nullptr ? 0600 : 0644));
     if (!file || !os::write_all(file.get(), content))
-        return Error{"cannot write " + target + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot write {}: {}", target, errno_text(errno))};
     const bool keeps_metadata = old == nullptr || copy_file_metadata(target, *old, file.get());
     if (::fsync(file.get()) != 0 || std::rename(temporary.c_str(), target.c_str()) != 0) {
         if (errno == EBUSY)
             return false;  // a mount point, such as a container's /etc/hosts
-        return Error{"cannot replace " + target + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot replace {}: {}", target, errno_text(errno))};
     }
     if (!keeps_metadata && options.warn) {
         options.warn(target +

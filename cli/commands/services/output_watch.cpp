@@ -1,5 +1,6 @@
 #include "cli/commands/services/output_watch.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "cli/commands/services/errors.h"
@@ -42,7 +43,7 @@ public:
         if (!pending_)
             log_.succeeded(program + " succeeded");
         else if (!runner_.stop_requested())
-            log_.failed(program + " failed (" + result.error().text + "); retrying");
+            log_.failed(fmt::format("{} failed ({}); retrying", program, result.error().text));
     }
 
 private:
@@ -144,7 +145,7 @@ void OutputWatch::write(const WatchedOutput& output) {
     const std::string& file = options_.file;
     if (!output.keep_until.empty() && ::access(file.c_str(), F_OK) == 0 &&
         !file_has_content(file, output.content)) {
-        return file_log_.failed("keeping " + file + " until " + output.keep_until);
+        return file_log_.failed(fmt::format("keeping {} until {}", file, output.keep_until));
     }
     const Result<bool> replaced = write_and_warn(context_, options_, output.content);
     // A file may have been replaced although syncing its directory failed.

@@ -1,5 +1,7 @@
 #include "cli/commands/services/proxy_config.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <tuple>
@@ -69,7 +71,7 @@ std::string haproxy_backend(std::string_view service,
     const Servers servers = servers_of(instances);
     for (const auto& [endpoint, server] : servers) {
         // A server's name may not contain brackets.
-        text += "    server " + endpoint.ip_text() + "_" + std::to_string(endpoint.port());
+        text += fmt::format("    server {}_{}", endpoint.ip_text(), endpoint.port());
         text += " " + endpoint.to_string();
         text += server.weight == 0 ? " disabled\n" : " weight " + weight_and_role(server) + "\n";
     }

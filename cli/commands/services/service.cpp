@@ -1,5 +1,7 @@
 #include "cli/commands/services/service.h"
 
+#include <fmt/format.h>
+
 #include <chrono>
 
 #include "agent/features/services/http_check.h"
@@ -94,8 +96,8 @@ struct ReportService final : Command {
             .check([](const std::string& text) {
                 return text.size() <= api::max_note_size
                            ? ""
-                           : "at most " + std::to_string(api::max_note_size) +
-                                 " bytes are allowed, got " + std::to_string(text.size());
+                           : fmt::format("at most {} bytes are allowed, got {}", api::max_note_size,
+                                         text.size());
             });
     }
     ExitStatus run(const Context& context) override {

@@ -70,7 +70,8 @@ Line members_line(const Model& model, std::size_t columns) {
         const std::string since =
             model.last_reply_ns != 0 ? " since " + time_of_day(model.last_reply_ns) + " UTC" : "";
         return line
-            .add("No reply" + since + ", retrying: " + printable(model.last_error), Style::Bad)
+            .add(fmt::format("No reply{}, retrying: {}", since, printable(model.last_error)),
+                 Style::Bad)
             .take();
     }
     std::map<Bytes, std::size_t> counts;
@@ -324,7 +325,7 @@ Line header_line(const UiState& ui, const ColumnWidths& widths, std::size_t colu
 
 // Returns the start of a text such as "13 to 24 of 100 members".
 std::string range_text(std::size_t first, std::size_t shown) {
-    return std::to_string(first + 1) + " to " + std::to_string(first + shown) + " of ";
+    return fmt::format("{} to {} of ", first + 1, first + shown);
 }
 
 // Returns a line that describes the visible range and the filter. It is empty if all rows fit and

@@ -1,6 +1,7 @@
 #include "cli/commands/watch/cursor.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <array>
@@ -27,7 +28,7 @@ struct CursorFile {
 Result<std::optional<Cursor>> read_cursor(const std::string& path) {
     constexpr std::size_t max_size = 4096;
     const auto read_error = [&] {
-        return Error{"cannot read the cursor " + path + ": " + errno_text(errno)};
+        return Error{fmt::format("cannot read the cursor {}: {}", path, errno_text(errno))};
     };
     const os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file && errno == ENOENT)
@@ -56,7 +57,7 @@ Result<void> write_cursor(const std::string& path, const Cursor& cursor) {
     api::write_value({json}, CursorFile{cursor.journal, cursor.seq});
     Result<void> result = os::replace_file(path, text + '\n', 0644);
     if (!result)
-        return Error{"cannot write the cursor " + path + ": " + result.error().text};
+        return Error{fmt::format("cannot write the cursor {}: {}", path, result.error().text)};
     return result;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/commands/watch/watch.h"
 
+#include <fmt/format.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -349,11 +350,10 @@ Result<void> Watcher::start_page(Client& client) {
         return {};
     }
     if (lost) {
-        context_.warn(
+        context_.warn(fmt::format(
             "the agent has a new journal (was it renamed, or its data directory emptied?), so any "
-            "events after change " +
-            std::to_string(*lost - 1) + " of the old one are lost; starting at change " +
-            std::to_string(reply->oldest) + " of the new one");
+            "events after change {} of the old one are lost; starting at change {} of the new one",
+            *lost - 1, reply->oldest));
         interrupted_ = false;
         return handle_gap(client, *lost, std::nullopt);
     }
@@ -399,8 +399,9 @@ Result<void> Watcher::handle_change(Client& client, const history::ChangeRecord&
         ::unlink(options_.cursor.c_str());
     if (std::optional<history::Change> event = history::change_from(change))
         return deliver(client, *std::move(event));
-    context_.warn("skipping change " + std::to_string(change.seq) +
-                  ": this version of muster does not know the event '" + change.event + "'");
+    context_.warn(
+        fmt::format("skipping change {}: this version of muster does not know the event '{}'",
+                    change.seq, change.event));
     advance();
     return {};
 }
@@ -417,8 +418,7 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
                       " and later are delayed: the agent cannot write its journal (see `muster "
                       "doctor`)");
     } else if (to && !is_delay) {
-        context_.warn("changes " + std::to_string(from) + " to " + std::to_string(*to) +
-                      " are no longer in the journal");
+        context_.warn(fmt::format("changes {} to {} are no longer in the journal", from, *to));
     }
     // What follows a delay is another one, or the delayed changes. Either replaces this resync.
     const bool is_outdated = is_delay && (is_agent_gone_ || client.has_record());
@@ -493,8 +493,8 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
     if (command_->stop_requested())
         return false;
     const std::string seq = std::to_string(call.changes.back().seq);
-    std::string text = options_.command.front() + " failed for change " + seq + " (" +
-                       outcome.result.error().text + ")";
+    std::string text = fmt::format("{} failed for change {} ({})", options_.command.front(), seq,
+                                   outcome.result.error().text);
     if (outcome.started && ++failures > spec_.retries) {
         text += " after " + pluralize(failures, "attempt", "attempts");
         if (is_agent_gone_) {
@@ -513,18 +513,17 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
             how = " without a saved position";
         }
         exit_ =
-            context_.fail(text + "; exiting (the watch retries this change when it is restarted" +
-                          how + "; see also --on-failure)");
+            context_.fail(fmt::format("{}; exiting (the watch retries this change when it is "
+                                      "restarted{}; see also --on-failure)",
+                                      text, how));
         return false;
     }
     const Duration delay = hooks::retry_delay(std::max(failures, 1U), random_);
     text += "; retrying in " +
             format::duration_to_string(std::chrono::ceil<std::chrono::seconds>(delay));
     // Without `skip`, the retries continue after the watch's restart, which a unit does by itself.
-    if (outcome.started && options_.on_failure == "skip") {
-        text +=
-            " (retry " + std::to_string(failures) + " of " + std::to_string(spec_.retries) + ")";
-    }
+    if (outcome.started && options_.on_failure == "skip")
+        text += fmt::format(" (retry {} of {})", failures, spec_.retries);
     context_.warn(text);
     wait_for_retry(Clock::now() + delay);
     return false;

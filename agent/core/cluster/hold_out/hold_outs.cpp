@@ -1,5 +1,7 @@
 #include "agent/core/cluster/hold_out/hold_outs.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -98,8 +100,8 @@ void HoldOuts::hold_if_crash_loop(TimePoint now, BytesView name, Output& out) {
 void HoldOuts::log_crash_loop(BytesView name, Output& out) const {
     if (damper_.reason(name) == HoldReason::CrashLoop) {
         out.notices.push_back(
-            {Notice::Level::Warning,
-             "member " + Bytes(name) + " is held out because " + describe(HoldReason::CrashLoop)});
+            {Notice::Level::Warning, fmt::format("member {} is held out because {}", name,
+                                                 describe(HoldReason::CrashLoop))});
     }
 }
 

@@ -1,5 +1,7 @@
 #include "agent/core/cluster/queries/key_rounds.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <string>
@@ -133,7 +135,7 @@ KeyReport KeyRounds::finish(LamportTime ltime) {
     report.silent.assign_range(found->second.silent);
     rounds_.erase(found);
     const auto of_all = [&](std::size_t count) {
-        return std::to_string(count) + "/" + std::to_string(report.members) + " nodes reported ";
+        return fmt::format("{}/{} nodes reported ", count, report.members);
     };
     if (report.errors > 0)
         report.error = of_all(report.errors) + "failure";
@@ -150,9 +152,8 @@ Bytes fit_key_response(KeyResult result, bool list, std::size_t limit,
     const std::size_t all = result.keys.size();
     result.keys.resize(std::min(limit / bytes_per_key, all));
     while (list && !result.keys.empty()) {
-        result.message = "truncated key list response, showing first " +
-                         std::to_string(result.keys.size()) + " of " + std::to_string(all) +
-                         " keys";
+        result.message = fmt::format("truncated key list response, showing first {} of {} keys",
+                                     result.keys.size(), all);
         payload = encoded(result, list);
         if (fits(payload))
             return payload;

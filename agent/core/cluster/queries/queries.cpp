@@ -1,5 +1,7 @@
 #include "agent/core/cluster/queries/queries.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 #include <string>
@@ -175,8 +177,9 @@ void Queries::receive_response(TimePoint now, const QueryResponse& response, Out
         const char* why = verdict == Why::Unknown    ? "the query is unknown or closed"
                           : verdict == Why::Mismatch ? "the query id does not match"
                                                      : "the query has too many responses";
-        out.notices.push_back({Notice::Level::Debug, "query response from " + Bytes(response.from) +
-                                                         " was dropped: " + why});
+        out.notices.push_back(
+            {Notice::Level::Debug,
+             fmt::format("query response from {} was dropped: {}", response.from, why)});
         return;
     }
     const BytesView payload = response.payload.value_or(BytesView());
@@ -249,11 +252,11 @@ void Queries::finish_query(const OutgoingQuery& query, Output& out) {
 
 void Queries::finish_conflict_vote(Output& out) {
     const ConflictVote vote = *std::exchange(vote_, std::nullopt);
-    const std::string claim = "name conflict: " + vote.other.to_string() + " claims the name " +
-                              name_ + ", which this agent uses at " + vote.ours.to_string();
-    const std::string count = std::to_string(vote.matching) + " of " +
-                              std::to_string(vote.responses) +
-                              " responding members voted for this agent";
+    const std::string claim =
+        fmt::format("name conflict: {} claims the name {}, which this agent uses at {}",
+                    vote.other.to_string(), name_, vote.ours.to_string());
+    const std::string count = fmt::format("{} of {} responding members voted for this agent",
+                                          vote.matching, vote.responses);
     lost_votes_ = vote.lost() ? lost_votes_ + 1 : 0;
     if (vote.lost() && !vote.other_acked && lost_votes_ < max_lost_votes) {
         out.notices.push_back(
@@ -264,16 +267,16 @@ void Queries::finish_conflict_vote(Output& out) {
     }
     if (vote.lost()) {
         out.name_lost = true;
-        out.notices.push_back(
-            {Notice::Level::Error, claim + ": only " + count +
-                                       ", so it exits without leaving; restart it with a unique "
-                                       "name (--node, or a new invitation)"});
+        out.notices.push_back({Notice::Level::Error,
+                               fmt::format("{}: only {}, so it exits without leaving; restart it "
+                                           "with a unique name (--node, or a new invitation)",
+                                           claim, count)});
         return;
     }
-    out.notices.push_back(
-        {Notice::Level::Warning, claim + ": " + (vote.responses > 0 ? count : "no member voted") +
-                                     ", so the name is kept; if the other host is running, give it "
-                                     "a unique name (--node, or a new invitation)"});
+    out.notices.push_back({Notice::Level::Warning,
+                           fmt::format("{}: {}, so the name is kept; if the other host is running, "
+                                       "give it a unique name (--node, or a new invitation)",
+                                       claim, vote.responses > 0 ? count : "no member voted")});
 }
 
 // ---- incoming queries ----
@@ -292,7 +295,7 @@ TimePoint deadline_of(TimePoint now, const Query& query) {
 }
 
 std::string limit_text(const char* what, std::size_t limit) {
-    return std::string(what) + " exceeds limit of " + std::to_string(limit) + " bytes";
+    return fmt::format("{} exceeds limit of {} bytes", what, limit);
 }
 
 }  // namespace
@@ -342,9 +345,9 @@ bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta,
     if (match)
         return *match;
     out.rejected.push_back({swim::RejectReason::Filter, match.error().text});
-    out.notices.push_back({Notice::Level::Warning, "query " + Bytes(query.name) + " from " +
-                                                       Bytes(query.source) +
-                                                       " was ignored: " + match.error().text});
+    out.notices.push_back(
+        {Notice::Level::Warning, fmt::format("query {} from {} was ignored: {}", query.name,
+                                             query.source, match.error().text)});
     return false;
 }
 
@@ -356,9 +359,9 @@ void Queries::receive_internal(TimePoint now, const Query& query, const Querier&
         return respond_to_conflict_query(now, query, querier, members, out);
     if (const auto action = key_action(query.name))
         return receive_key_query(now, query, querier, *action, members, out);
-    out.notices.push_back({Notice::Level::Debug, "query " + Bytes(query.name) + " from " +
-                                                     querier.name +
-                                                     " was ignored: unknown internal query"});
+    out.notices.push_back(
+        {Notice::Level::Debug, fmt::format("query {} from {} was ignored: unknown internal query",
+                                           query.name, querier.name)});
 }
 
 // A node does not vote on its own name.
@@ -375,9 +378,10 @@ void Queries::respond_to_conflict_query(TimePoint now, const Query& query, const
     Bytes payload;
     encode_conflict_response(record, payload);
     if (auto result = send(now, querier, response_to(querier, 0, payload), members, out); !result) {
-        out.notices.push_back({Notice::Level::Debug, "response to the name conflict query for " +
-                                                         Bytes(name) +
-                                                         " was not sent: " + result.error().text});
+        out.notices.push_back(
+            {Notice::Level::Debug,
+             fmt::format("response to the name conflict query for {} was not sent: {}", name,
+                         result.error().text)});
     }
 }
 
@@ -418,8 +422,8 @@ void Queries::send_key_response(TimePoint now, const Querier& querier, KeyAction
     if (auto outcome = send(now, querier, response_to(querier, 0, payload), members, out);
         !outcome) {
         out.notices.push_back(
-            {Notice::Level::Warning,
-             "key query response to " + querier.name + " was not sent: " + outcome.error().text});
+            {Notice::Level::Warning, fmt::format("key query response to {} was not sent: {}",
+                                                 querier.name, outcome.error().text)});
     }
 }
 
@@ -479,9 +483,9 @@ Result<void> Queries::send(TimePoint now, const Querier& querier, const QueryRes
     }
     out.directs.push_back({querier.endpoint, std::move(message)});
     if (relayed.size() > limit) {
-        out.notices.push_back({Notice::Level::Warning, "query response to " + querier.name +
-                                                           " was sent but not relayed: " +
-                                                           limit_text("relayed response", limit)});
+        out.notices.push_back({Notice::Level::Warning,
+                               fmt::format("query response to {} was sent but not relayed: {}",
+                                           querier.name, limit_text("relayed response", limit))});
         return {};
     }
     for (const Endpoint& relay : relays)

@@ -1,5 +1,7 @@
 #include "agent/core/cluster/queries/query_filters.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string>
 
@@ -14,7 +16,7 @@ constexpr char filters_too_complex[] =
     "the tag regexes are too complex in total (avoid large repetition counts)";
 
 Error tag_regex_error(BytesView tag, BytesView regex, const Error& cause) {
-    return Error{"the regex for tag '" + Bytes(tag) + "', '" + Bytes(regex) + "', " + cause.text};
+    return Error{fmt::format("the regex for tag '{}', '{}', {}", tag, regex, cause.text)};
 }
 
 // Returns the cost of compiling a regex, in instructions. A Unicode class is slow to parse even
@@ -31,8 +33,8 @@ std::uint64_t compile_cost(const format::Regex& compiled, BytesView regex) {
 
 Result<std::vector<Bytes>> encode_filters(const QueryRequest& spec) {
     if (spec.filter_tags.size() > max_tag_filters) {
-        return Error{"a query can filter on at most " + std::to_string(max_tag_filters) +
-                     " tags, got " + std::to_string(spec.filter_tags.size())};
+        return Error{fmt::format("a query can filter on at most {} tags, got {}", max_tag_filters,
+                                 spec.filter_tags.size())};
     }
     std::vector<Bytes> filters;
     if (!spec.filter_nodes.empty()) {

@@ -1,5 +1,7 @@
 #include "agent/core/cluster/tags/service_tag.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
@@ -37,8 +39,9 @@ bool is_service_name(BytesView text) {
 Result<void> validate_service_name(BytesView text, std::string_view what) {
     if (is_service_name(text))
         return {};
-    return Error{"invalid " + std::string(what) + " '" + format::printable(text.substr(0, 64)) +
-                 "': use 1 to 32 characters of a-z, 0-9 and '-', with no '-' at either end"};
+    return Error{fmt::format(
+        "invalid {} '{}': use 1 to 32 characters of a-z, 0-9 and '-', with no '-' at either end",
+        what, format::printable(text.substr(0, 64)))};
 }
 
 Result<InstanceName> InstanceName::parse(BytesView text) {

@@ -1,5 +1,7 @@
 #include "agent/core/cluster/tags/tags.h"
 
+#include <fmt/format.h>
+
 #include <string>
 
 #include "swim/wire/msgpack.h"
@@ -19,9 +21,9 @@ Result<Bytes> encode_tags(const Tags& tags) {
         swim::write_string(value, meta);
     }
     if (meta.size() > max_tags_size) {
-        return Error{"Encoded length of tags exceeds limit of " + std::to_string(max_tags_size) +
-                     " bytes by " + std::to_string(meta.size() - max_tags_size) +
-                     ": shorten or delete some tags"};
+        return Error{fmt::format(
+            "Encoded length of tags exceeds limit of {} bytes by {}: shorten or delete some tags",
+            max_tags_size, meta.size() - max_tags_size)};
     }
     return meta;
 }

@@ -1,6 +1,7 @@
 #include "agent/features/hooks/runner/result_file.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -26,7 +27,7 @@ Result<std::optional<ResultFile>> ResultFile::lock(const std::string& path) {
         const int error = errno;
         if (error == EWOULDBLOCK)
             return std::optional<ResultFile>();
-        return Error{"cannot lock " + path + ": " + errno_text(error)};
+        return Error{fmt::format("cannot lock {}: {}", path, errno_text(error))};
     }
     const Result<Bytes> content = os::read_file(path, max_runner_message);
     if (!content)
@@ -64,7 +65,7 @@ Result<void> ResultFile::save() const {
         return {};
     }
     const int error = errno;
-    return Error{"cannot write " + path_ + ": " + errno_text(error)};
+    return Error{fmt::format("cannot write {}: {}", path_, errno_text(error))};
 }
 
 }  // namespace muster::hooks

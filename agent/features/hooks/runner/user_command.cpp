@@ -1,5 +1,7 @@
 #include "agent/features/hooks/runner/user_command.h"
 
+#include <fmt/format.h>
+
 #include <filesystem>
 #include <map>
 #include <utility>
@@ -38,9 +40,10 @@ Result<void> check_hook_file(const Spec& spec) {
     if (spec.file == "-")  // standard input, which only the process's parent can choose
         return {};
     if (const Result<void> trusted = os::check_trusted_path(spec.file); !trusted) {
-        return Error{"only root may be able to change its file, but " + trusted.error().text +
-                     "; if " + spec.file +
-                     " has a secret, move the hook to a new file in conf.d instead"};
+        return Error{
+            fmt::format("only root may be able to change its file, but {}; if {} has a secret, "
+                        "move the hook to a new file in conf.d instead",
+                        trusted.error().text, spec.file)};
     }
     return {};
 }
@@ -68,8 +71,10 @@ Result<process::User> check_user_hook(const Spec& spec) {
     if (const Result<void> checked = check_hook_file(spec); !checked)
         return checked.error();
     Result<process::User> user = process::find_user(spec.user);
-    if (!user)
-        return Error{user.error().text + " (create it, or correct `user` in " + spec.file + ")"};
+    if (!user) {
+        return Error{
+            fmt::format("{} (create it, or correct `user` in {})", user.error().text, spec.file)};
+    }
     if (const Result<void> checked = check_hook_program(spec, *user); !checked)
         return checked.error();
     return user;

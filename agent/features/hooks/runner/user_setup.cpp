@@ -1,5 +1,6 @@
 #include "agent/features/hooks/runner/user_setup.h"
 
+#include <fmt/format.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -28,8 +29,10 @@ Result<Greeting> connect_to_runner(const std::string& path, Channel& channel) {
     if (!socket ||
         ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
         const int error = errno;
-        return Error{"cannot connect to the runner at " + path + ": " + errno_text(error) +
-                     " (run `systemctl restart musterd-runner.socket`)"};
+        return Error{
+            fmt::format("cannot connect to the runner at {}: {} (run `systemctl restart "
+                        "musterd-runner.socket`)",
+                        path, errno_text(error))};
     }
     channel = Channel(std::move(socket));
     os::Clock clock;
@@ -55,8 +58,10 @@ std::string runner_refusal(const Spec& spec, const Greeting& greeting) {
     // The runner does not read a file that fails this check, so it cannot name the hook.
     if (const Result<void> checked = check_hook_file(spec); !checked)
         return checked.error().text;
-    return "the runner has not found this version of the hook in " + greeting.config_file +
-           " or the conf.d beside it (check " + spec.file + ", and run `muster reload`)";
+    return fmt::format(
+        "the runner has not found this version of the hook in {} or the conf.d beside it (check "
+        "{}, and run `muster reload`)",
+        greeting.config_file, spec.file);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "agent/features/services/runner/socket_checks.h"
 
+#include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -152,9 +153,9 @@ private:
     }
 
     void fail(const std::string& action, int error) {
-        finish(CheckResult{
-            .output = "cannot " + action + " " + target_.to_string() + ": " + errno_text(error),
-            .has_no_route = error == EHOSTUNREACH || error == ENETUNREACH});
+        finish(CheckResult{.output = fmt::format("cannot {} {}: {}", action, target_.to_string(),
+                                                 errno_text(error)),
+                           .has_no_route = error == EHOSTUNREACH || error == ENETUNREACH});
     }
 
     asio::ip::tcp::socket socket_;

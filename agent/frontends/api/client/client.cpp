@@ -1,5 +1,6 @@
 #include "agent/frontends/api/client/client.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -97,8 +98,8 @@ Result<Client::Message> Client::round_trip(const CommandInfo& command, const std
 Result<void> Client::send(const CommandInfo& command, const std::string& body,
                           const CallOptions& options) {
     if (body.size() > max_request_bytes) {
-        return Error{"the request is " + std::to_string(body.size() - max_request_bytes) +
-                         " bytes over the limit of " + std::to_string(max_request_bytes),
+        return Error{fmt::format("the request is {} bytes over the limit of {}",
+                                 body.size() - max_request_bytes, max_request_bytes),
                      ErrorCode::RequestTooLarge};
     }
     const RequestHeader header{.command = Bytes(command.name),

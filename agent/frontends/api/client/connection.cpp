@@ -1,6 +1,7 @@
 #include "agent/frontends/api/client/connection.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -146,7 +147,7 @@ Result<Connection> Connection::open_unix(const std::string& path, int cancel_fd)
         return no_agent_error(path);
     if (errno == EAGAIN)
         return Error{"the agent at " + path + " does not accept the connection (is it stopped?)"};
-    return Error{"cannot connect to " + path + ": " + errno_text(errno)};
+    return Error{fmt::format("cannot connect to {}: {}", path, errno_text(errno))};
 }
 
 Result<Connection> Connection::open_tcp(const std::string& address, Deadline deadline,
@@ -159,7 +160,7 @@ Result<Connection> Connection::open_tcp(const std::string& address, Deadline dea
     addrinfo* found = nullptr;
     if (const int error = ::getaddrinfo(target->host.c_str(), target->port.c_str(), &hints, &found);
         error != 0) {
-        return Error{"cannot look up " + address + ": " + ::gai_strerror(error)};
+        return Error{fmt::format("cannot look up {}: {}", address, ::gai_strerror(error))};
     }
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> addresses(found, ::freeaddrinfo);
     for (const addrinfo* each = addresses.get(); each != nullptr; each = each->ai_next) {
@@ -169,7 +170,7 @@ Result<Connection> Connection::open_tcp(const std::string& address, Deadline dea
     }
     if (errno == ECONNREFUSED)
         return no_agent_error(address);
-    return Error{"cannot connect to " + address + ": " + errno_text(errno)};
+    return Error{fmt::format("cannot connect to {}: {}", address, errno_text(errno))};
 }
 
 Result<void> Connection::send(BytesView bytes, Deadline deadline) {
@@ -188,9 +189,9 @@ Result<void> Connection::send(BytesView bytes, Deadline deadline) {
 
 // An agent at its client limit closes the connection without sending anything.
 Error Connection::closed_error(const std::string& detail) const {
-    return Error{
-        "the agent at " + peer_ + " has closed the connection" +
-        (received_any_ ? detail : " at once (its log says whether it has too many clients)")};
+    return Error{fmt::format(
+        "the agent at {} has closed the connection{}", peer_,
+        received_any_ ? detail : " at once (its log says whether it has too many clients)")};
 }
 
 // Reads more bytes into the buffer. Returns false if the deadline passes.
@@ -216,8 +217,10 @@ Result<std::optional<Value>> Connection::receive(Deadline deadline) {
             Result<Value> value =
                 parse_msgpack(BytesView(received_).substr(0, framer_.size()), reply_limits);
             received_.erase(0, framer_.size());
-            if (!value)
-                return Error{"the server at " + peer_ + " is not an agent: " + value.error().text};
+            if (!value) {
+                return Error{
+                    fmt::format("the server at {} is not an agent: {}", peer_, value.error().text)};
+            }
             return std::optional(*std::move(value));
         }
         if (outcome != Framer::Outcome::Incomplete)

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/client/lease.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/platform/format/duration.h"
@@ -26,9 +28,9 @@ Result<void> validate_lease_terms(const LeaseTerms& terms, std::string_view reme
     const Duration needed = terms.grace + terms.margin + 2 * terms.lease / renewals_per_lease;
     if (needed < terms.lease)
         return {};
-    return Error{"--grace " + format::duration_to_string(terms.grace) +
-                 " is too long for a lease of " + format::duration_to_string(terms.lease) +
-                 ": shorten it, or " + std::string(remedy)};
+    return Error{fmt::format("--grace {} is too long for a lease of {}: shorten it, or {}",
+                             format::duration_to_string(terms.grace),
+                             format::duration_to_string(terms.lease), remedy)};
 }
 
 void LeaseCountdown::renewed(TimePoint requested_at, TimePoint now, Duration remaining) {

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/handlers/catalog_cache.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -38,9 +40,8 @@ Error no_instance_error(const PickRequest& request, const services::Picked& pick
         !request.tags.empty() || !request.instance_tags.empty() || !request.meta.empty();
     std::string text = "no member offers service \"" + request.name + "\"";
     if (picked.is_offered) {
-        text = "service \"" + request.name + "\" has no healthy instance" +
-               (has_filter ? " with these tags" : "") + " (see `muster services " + request.name +
-               "`)";
+        text = fmt::format("service \"{}\" has no healthy instance{} (see `muster services {}`)",
+                           request.name, has_filter ? " with these tags" : "", request.name);
     }
     if (picked.ignored_extras > 0) {
         text += "; a pick by key ignores its " +

@@ -1,6 +1,8 @@
 // Each command becomes one request to the leader, and is answered when that request ends.
 #include "agent/frontends/api/protocol/locks.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -149,11 +151,11 @@ private:
     void refuse_waiter(const locks::Hold& attempt, const LockCall& call) {
         ++call.caller().stats().refused["too-many-waiters"];
         const Limits& limits = call.caller().config().limits;
-        call.fail(Error{"too many clients of this agent are waiting: the limit is " +
-                            std::to_string(limits.waiters_per_lock) + " for one lock and " +
-                            std::to_string(limits.waiters) +
-                            " in all (look for a stuck holder in `muster locks`)",
-                        ErrorCode::LockLimit});
+        call.fail(
+            Error{fmt::format("too many clients of this agent are waiting: the limit is {} for one "
+                              "lock and {} in all (look for a stuck holder in `muster locks`)",
+                              limits.waiters_per_lock, limits.waiters),
+                  ErrorCode::LockLimit});
         backend_->lock_request(locks::Release{attempt.name, attempt.id},
                                [](const locks::Reply&) {});
     }

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/members.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "agent/frontends/api/handlers/all.h"
@@ -56,7 +58,7 @@ Result<void> join_error(const JoinOutcome& outcome, bool extended) {
     }
     std::string text = pluralize(outcome.failed.size(), "error", "errors") + " occurred:\n";
     for (const JoinFailure& failure : outcome.failed)
-        text += "\t* Failed to join " + failure.seed + ": " + failure.error + "\n";
+        text += fmt::format("\t* Failed to join {}: {}\n", failure.seed, failure.error);
     return Error{text + "\n"};
 }
 

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/status.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/frontends/api/handlers/all.h"
@@ -114,9 +116,9 @@ void report_config(Backend& backend, NoBody, const Call<ConfigReply>& call) {
 }
 
 std::string override_warning(const Bytes& key, const std::string& change) {
-    return "the configured tag \"" + format::printable(key) + "\" was " + change +
-           " at run time (to undo that, run `muster tags reset " +
-           format::printable(shell_argument(key)) + "`)";
+    return fmt::format(
+        "the configured tag \"{}\" was {} at run time (to undo that, run `muster tags reset {}`)",
+        format::printable(key), change, format::printable(shell_argument(key)));
 }
 
 void reload_config(Backend& backend, NoBody, const Call<ReloadReply>& call) {

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/command_spec.h"
 
+#include <fmt/format.h>
+
 namespace muster::api {
 
 std::string short_duration_warning(const CommandSpec& command, const Value& request) {
@@ -13,7 +15,7 @@ std::string short_duration_warning(const CommandSpec& command, const Value& requ
             if ((is_nullable ? type.element() : type).kind == FieldType::Kind::Nanoseconds &&
                 ns > 0 && ns < millisecond) {
                 const std::string number = std::to_string(ns);
-                std::string text = "field " + std::string(field.key) + " is " + number;
+                std::string text = fmt::format("field {} is {}", field.key, number);
                 return text.append(" nanoseconds; for seconds, write \"").append(number) + "s\"";
             }
         }

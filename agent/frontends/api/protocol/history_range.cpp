@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/history_range.h"
 
+#include <fmt/format.h>
+
 #include "agent/platform/format/timestamp.h"
 
 namespace muster::api {
@@ -8,9 +10,10 @@ Result<void> check_range(std::optional<std::int64_t> since_ns,
                          std::optional<std::int64_t> until_ns) {
     if (!since_ns || !until_ns || *since_ns < *until_ns)
         return {};
-    return Error{"the range from " + format::to_rfc3339(*since_ns) + " to " +
-                 format::to_rfc3339(*until_ns) +
-                 " is empty (a duration counts back from now, and a date means its start)"};
+    return Error{
+        fmt::format("the range from {} to {} is empty (a duration counts back from now, and a date "
+                    "means its start)",
+                    format::to_rfc3339(*since_ns), format::to_rfc3339(*until_ns))};
 }
 
 void clip_page(HistoryReply& page, std::int64_t until_ns) {

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/local_services.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/features/services/description.h"
@@ -43,8 +45,8 @@ Result<void> ServiceReportRequest::validate() const {
     if (!up)
         return Error{"field Up is missing (true or false)"};
     if (note.size() > max_note_size) {
-        return Error{"field Note: at most " + std::to_string(max_note_size) +
-                     " bytes are allowed, got " + std::to_string(note.size())};
+        return Error{fmt::format("field Note: at most {} bytes are allowed, got {}", max_note_size,
+                                 note.size())};
     }
     return {};
 }

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/member_filter.h"
 
+#include <fmt/format.h>
+
 #include <optional>
 
 #include "agent/platform/format/escape.h"
@@ -21,8 +23,8 @@ MemberFilter::~MemberFilter() = default;
 
 Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matching matching) {
     if (request.tags.size() > format::max_tag_regexes) {
-        return Error{"the filter has " + std::to_string(request.tags.size()) +
-                     " tags, and the limit is " + std::to_string(format::max_tag_regexes)};
+        return Error{fmt::format("the filter has {} tags, and the limit is {}", request.tags.size(),
+                                 format::max_tag_regexes)};
     }
     const auto mode = matching == Matching::Full ? format::Utf8Regex::Matching::FullMatch
                                                  : format::Utf8Regex::Matching::Anchored;

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/services.h"
 
+#include <fmt/format.h>
+
 #include "agent/features/services/host_address.h"
 #include "agent/frontends/api/protocol/local_services.h"
 
@@ -19,9 +21,8 @@ Result<void> check_filter_sizes(const Request& request) {
         {"Meta", request.meta.size()}};
     for (const auto& [field, size] : sizes) {
         if (size > max_tag_filters) {
-            return Error{std::string("field ") + field + ": at most " +
-                         std::to_string(max_tag_filters) + " tags are allowed, got " +
-                         std::to_string(size)};
+            return Error{fmt::format("field {}: at most {} tags are allowed, got {}", field,
+                                     max_tag_filters, size)};
         }
     }
     return {};

@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/status.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
@@ -106,8 +108,8 @@ std::string absent_hosts_text(std::vector<AbsentHost> hosts) {
     std::ranges::stable_partition(hosts,
                                   [](const AbsentHost& host) { return host.status == "failed"; });
     const auto describe = [](const AbsentHost& host) {
-        return host.since_ns ? host.name + " (" + host.status + " at " +
-                                   format::to_rfc3339(*host.since_ns) + ")"
+        return host.since_ns ? fmt::format("{} ({} at {})", host.name, host.status,
+                                           format::to_rfc3339(*host.since_ns))
                              : host.name;
     };
     return std::string(absent_hosts_prefix) + join_first(hosts, max_named, describe);

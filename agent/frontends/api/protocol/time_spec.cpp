@@ -1,5 +1,7 @@
 #include "agent/frontends/api/protocol/time_spec.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -170,8 +172,8 @@ Result<TimeSpec> require_past(const TimeSpec& time, std::string_view text, std::
     constexpr std::int64_t tolerance = 60 * second;
     if (time.wall_ns <= now_ns + tolerance)
         return time;
-    return Error{"'" + std::string(text) + "' is in the future: it is now " +
-                 format::to_rfc3339(now_ns) + " (times without a zone are UTC)"};
+    return Error{fmt::format("'{}' is in the future: it is now {} (times without a zone are UTC)",
+                             text, format::to_rfc3339(now_ns))};
 }
 
 constexpr char wall_time_forms[] =
@@ -185,8 +187,7 @@ Result<TimeSpec> parse_time_spec(std::string_view text, std::int64_t now_ns) {
         return TimeSpec{.seq = seq, .wall_ns = 0};
     if (const std::optional<TimeSpec> time = parse_wall_time(text, now_ns))
         return require_past(*time, text, now_ns);
-    return Error{"invalid time '" + std::string(text) + "': use a change number, " +
-                 wall_time_forms};
+    return Error{fmt::format("invalid time '{}': use a change number, {}", text, wall_time_forms)};
 }
 
 Result<TimeSpec> parse_range_end(std::string_view text, std::int64_t now_ns, RangeEnd end) {

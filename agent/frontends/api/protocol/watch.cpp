@@ -1,13 +1,16 @@
 #include "agent/frontends/api/protocol/watch.h"
 
+#include <fmt/format.h>
+
 #include "agent/platform/format/input.h"
 
 namespace muster::api {
 
 Result<hooks::EventSet> watched_events(std::string_view on) {
     if (on.size() > max_on_size) {
-        return Error{"the list has " + std::to_string(on.size()) + " bytes, and the limit is " +
-                     std::to_string(max_on_size) + " (use 'all' for every event)"};
+        return Error{
+            fmt::format("the list has {} bytes, and the limit is {} (use 'all' for every event)",
+                        on.size(), max_on_size)};
     }
     const std::vector<std::string> filters = hooks::EventSet::split(on.empty() ? "all" : on);
     for (const std::string& filter : filters) {

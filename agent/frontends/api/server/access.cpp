@@ -1,5 +1,7 @@
 #include "agent/frontends/api/server/access.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace muster::api {
@@ -13,8 +15,8 @@ Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers) {
         std::string allowed =
             owner == 0 ? "only root, which runs musterd,"
                        : "only root and uid " + std::to_string(owner) + ", which runs musterd,";
-        access.denial = std::move(allowed) + " may use this command, not uid " +
-                        std::to_string(peer) + " (use sudo)";
+        access.denial =
+            fmt::format("{} may use this command, not uid {} (use sudo)", std::move(allowed), peer);
     }
     return access;
 }

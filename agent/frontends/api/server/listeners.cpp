@@ -1,5 +1,6 @@
 #include "agent/frontends/api/server/listeners.h"
 
+#include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -34,20 +35,22 @@ Result<void> remove_stale_socket(const std::string& path, const std::string& opt
     if (::lstat(path.c_str(), &found) != 0)
         return {};  // the path is free, or bind() will report the error
     if (!S_ISSOCK(found.st_mode)) {
-        return Error{"cannot listen on " + path +
-                     ": the file exists and is not a socket (move it, or change " + option + ")"};
+        return Error{fmt::format(
+            "cannot listen on {}: the file exists and is not a socket (move it, or change {})",
+            path, option)};
     }
     const os::Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
     const int outcome = ::connect(probe.get(), generic(address), sizeof address);
     if (outcome == 0 || errno == EAGAIN || errno == EINPROGRESS) {
-        return Error{"cannot listen on " + path +
-                     ": another musterd is listening there (stop it, or change " + option + ")"};
+        return Error{fmt::format(
+            "cannot listen on {}: another musterd is listening there (stop it, or change {})", path,
+            option)};
     }
     if (errno == ECONNREFUSED && ::unlink(path.c_str()) == 0)
         return {};
-    return Error{"cannot replace the old socket " + path + ": " + errno_text(errno) +
-                 " (remove it, or change " + option + ")"};
+    return Error{fmt::format("cannot replace the old socket {}: {} (remove it, or change {})", path,
+                             errno_text(errno), option)};
 }
 
 }  // namespace
@@ -55,8 +58,10 @@ Result<void> remove_stale_socket(const std::string& path, const std::string& opt
 Result<UnixListener> listen_unix(const std::string& path, unsigned mode,
                                  const std::string& option) {
     if (path.size() >= sizeof(sockaddr_un::sun_path)) {
-        return Error{"cannot listen on " + path + ": the path has " + std::to_string(path.size()) +
-                     " bytes, and the limit for a socket is 107 (see " + option + ")"};
+        return Error{
+            fmt::format("cannot listen on {}: the path has {} bytes, and the limit for a socket is "
+                        "107 (see {})",
+                        path, path.size(), option)};
     }
     if (auto result = remove_stale_socket(path, option); !result)
         return result.error();
@@ -64,15 +69,16 @@ Result<UnixListener> listen_unix(const std::string& path, unsigned mode,
     const sockaddr_un address = unix_address(path);
     struct stat created{};
     if (socket.get() < 0 || ::bind(socket.get(), generic(address), sizeof address) != 0) {
-        return Error{"cannot listen on " + path + ": " + errno_text(errno) +
-                     " (does its directory exist, and may this user write to it? see " + option +
-                     ")"};
+        return Error{
+            fmt::format("cannot listen on {}: {} (does its directory exist, and may this user "
+                        "write to it? see {})",
+                        path, errno_text(errno), option)};
     }
     // Set the mode first, because no client can connect before listen().
     if (::chmod(path.c_str(), static_cast<mode_t>(mode)) != 0 ||
         ::stat(path.c_str(), &created) != 0 || ::listen(socket.get(), SOMAXCONN) != 0) {
-        return Error{"cannot listen on " + path + ": " + errno_text(errno) + " (see " + option +
-                     ")"};
+        return Error{
+            fmt::format("cannot listen on {}: {} (see {})", path, errno_text(errno), option)};
     }
     return UnixListener{
         .descriptor = socket.release(), .device = created.st_dev, .inode = created.st_ino};

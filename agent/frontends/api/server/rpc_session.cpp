@@ -1,5 +1,7 @@
 #include "agent/frontends/api/server/rpc_session.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -51,9 +53,9 @@ std::string ignored_fields_warning(const Value::Map& request, const Route& route
         if (std::ranges::contains(known, key) || warnings.size() == max_named)
             continue;
         const std::string closest = format::closest_match(field.key, {known.begin(), known.end()});
-        warnings.push_back("the unknown field '" + field.key.substr(0, max_quoted) +
-                           "' is ignored" +
-                           (closest.empty() ? "" : " (did you mean '" + closest + "'?)"));
+        warnings.push_back(
+            fmt::format("the unknown field '{}' is ignored{}", field.key.substr(0, max_quoted),
+                        closest.empty() ? "" : " (did you mean '" + closest + "'?)"));
     }
     if (!warnings.empty() && route.command->name == "members")
         warnings.emplace_back("to select members, use the command members-filtered");
@@ -64,7 +66,7 @@ void log_short_duration(const Value& request, const Route& route, const ServerCo
     const std::string warning = short_duration_warning(route.spec, request);
     if (!warning.empty() && config.notice) {
         config.notice({Notice::Level::Warning,
-                       "API request " + std::string(route.command->name) + ": " + warning});
+                       fmt::format("API request {}: {}", route.command->name, warning)});
     }
 }
 
@@ -366,7 +368,7 @@ void RpcSession::take_request(const Value& body) {
         warning_ = ignored_fields_warning(*body.map(), *route_);
         if (!warning_.empty() && context_.config.notice) {
             context_.config.notice({Notice::Level::Warning,
-                                    "API request " + std::string(command.name) + ": " + warning_});
+                                    fmt::format("API request {}: {}", command.name, warning_)});
         }
         log_short_duration(body, *route_, context_.config);
     }
@@ -396,8 +398,8 @@ void RpcSession::on_timer() {
     if (!std::exchange(parked_body_, std::nullopt))
         return;
     count("index-not-reached");
-    answer({"timed out waiting for index " + std::to_string(header_.min_index) +
-            "; the member list has index " + std::to_string(context_.application.index())},
+    answer({fmt::format("timed out waiting for index {}; the member list has index {}",
+                        header_.min_index, context_.application.index())},
            nullptr);
     process_input();
 }

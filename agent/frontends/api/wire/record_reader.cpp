@@ -1,5 +1,7 @@
 #include "agent/frontends/api/wire/record_reader.h"
 
+#include <fmt/format.h>
+
 #include <functional>
 #include <utility>
 
@@ -32,7 +34,7 @@ void RecordReader::fail(std::string_view problem) {
 }
 
 void RecordReader::wrong_type(std::string_view key, const char* expected, const Value& found) {
-    fail("field " + std::string(key) + ": expected " + expected + ", found " + found.kind_name());
+    fail(fmt::format("field {}: expected {}, found {}", key, expected, found.kind_name()));
 }
 
 const Value* RecordReader::find(std::string_view key) const {
@@ -112,7 +114,7 @@ void RecordReader::read(std::string_view key, Duration& target) {
     if (const Value* value = find(key); value != nullptr && value->text() != nullptr) {
         const Result<Duration> parsed = format::parse_duration(*value->text());
         if (!parsed)
-            return fail("field " + std::string(key) + ": " + parsed.error().text);
+            return fail(fmt::format("field {}: {}", key, parsed.error().text));
         target = *parsed;
         return;
     }
@@ -153,8 +155,8 @@ void RecordReader::read_binary(std::string_view key, std::vector<Bytes>& target)
     for (Bytes& element : target) {
         std::optional<Bytes> decoded = format::decode_base64(element);
         if (!decoded) {
-            return fail("field " + sibling + ": '" + format::printable(element) +
-                        "' is not base64");
+            return fail(
+                fmt::format("field {}: '{}' is not base64", sibling, format::printable(element)));
         }
         element = *std::move(decoded);
     }
@@ -172,8 +174,8 @@ void RecordReader::read(std::string_view key, std::vector<std::uint64_t>& target
 void RecordReader::read(std::string_view key, std::span<double> target) {
     const Value::List& elements = list(key);
     if (elements.size() != target.size()) {
-        return fail("field " + std::string(key) + ": expected " + std::to_string(target.size()) +
-                    " numbers, found " + std::to_string(elements.size()));
+        return fail(fmt::format("field {}: expected {} numbers, found {}", key, target.size(),
+                                elements.size()));
     }
     for (std::size_t i = 0; i < target.size(); ++i) {
         const std::optional<double> number = elements[i].number();

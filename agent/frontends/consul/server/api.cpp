@@ -1,5 +1,6 @@
 #include "agent/frontends/consul/server/api.h"
 
+#include <fmt/format.h>
 #include <sys/socket.h>
 
 #include <utility>
@@ -98,8 +99,8 @@ Result<http::Site> open_site(const Config& config, const registry::Config& write
     os::Descriptor socket = os::open_server_socket(config.listen, SOCK_STREAM);
     if (!socket) {
         const std::string reason = errno_text(errno);
-        return Error{"cannot listen for Consul's clients on " + config.listen.to_string() + ": " +
-                     reason + " (see --consul-addr)"};
+        return Error{fmt::format("cannot listen for Consul's clients on {}: {} (see --consul-addr)",
+                                 config.listen.to_string(), reason)};
     }
     // POST and DELETE get through so that the error can name the unsupported feature.
     return http::Site{.socket = std::move(socket),

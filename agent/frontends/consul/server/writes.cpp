@@ -1,5 +1,7 @@
 #include "agent/frontends/consul/server/writes.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "agent/frontends/registry/object_reader.h"
@@ -13,9 +15,10 @@ http::Response write_succeeded() {
 
 // Some clients look for the first three words.
 http::Response unknown_id(const std::string& kind, BytesView id) {
-    return error_response(http::not_found, "Unknown " + kind + " ID " + registry::excerpt(id) +
-                                               ": no client has registered it with this agent (for "
-                                               "a [[provide]] table, use `muster service`)");
+    return error_response(http::not_found,
+                          fmt::format("Unknown {} ID {}: no client has registered it with this "
+                                      "agent (for a [[provide]] table, use `muster service`)",
+                                      kind, registry::excerpt(id)));
 }
 
 }  // namespace
