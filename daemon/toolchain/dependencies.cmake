@@ -69,6 +69,8 @@ target_link_libraries(muster_asio INTERFACE Threads::Threads)
 add_library(muster_msgpack INTERFACE)
 target_compile_definitions(muster_msgpack INTERFACE MSGPACK_NO_BOOST)
 
+# clang 22 cannot compile the checks of format strings in Debian 13's fmt. g++ still runs them.
+target_compile_definitions(muster_options INTERFACE $<$<CXX_COMPILER_ID:Clang>:FMT_CONSTEVAL=>)
 add_library(muster_fmt STATIC swim/base/fmt.cpp)
 target_link_libraries(muster_fmt PRIVATE muster_options)
 
