@@ -41,3 +41,27 @@ add_library(headers OBJECT EXCLUDE_FROM_ALL ${alone})
 target_link_libraries(headers PRIVATE
     muster_options muster_asio muster_msgpack muster_spdlog muster_cli11 muster_toml muster_json)
 set_target_properties(headers PROPERTIES CXX_CLANG_TIDY "")
+
+# Most of that time would go to <chrono>. It is precompiled only for the headers that include it anyway,
+# directly or not, so it hides no missing include.
+if(CMAKE_CXX_CLANG_TIDY)
+    target_precompile_headers(headers PRIVATE <chrono>)
+    target_compile_options(headers PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # for ccache
+    set(added "<chrono>")
+    while(added)
+        list(JOIN added "|" pattern)
+        set(added)
+        foreach(header ${headers})
+            file(STRINGS ${PROJECT_SOURCE_DIR}/${header} includes REGEX "^#include ")
+            foreach(line ${includes})
+                if(line MATCHES "^#include \"?(${pattern})")
+                    list(APPEND added ${header})
+                    break()
+                endif()
+            endforeach()
+        endforeach()
+        list(REMOVE_ITEM headers ${added} "")
+    endwhile()
+    list(TRANSFORM headers REPLACE ".+" "${CMAKE_CURRENT_BINARY_DIR}/headers/\\0.cpp")
+    set_source_files_properties(${headers} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+endif()
