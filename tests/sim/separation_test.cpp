@@ -89,6 +89,20 @@ TEST_CASE("JoinGuard: a seed that moves gives its new seeds a head start over it
     check_apart(sim, own[1], other);
 }
 
+TEST_CASE("JoinGuard: a host that waits for its new seeds accepts a new host at once") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts group = start_group(sim, 2);
+    const HostId silent = sim.add();
+    const HostId newcomer = sim.add();
+    leave_and_exit(sim, group[1]);
+    sim.set_seeds(group[1], {silent});
+    sim.boot(group[1]);
+    sim.run_for(100ms);
+    sim.set_seeds(newcomer, {group[1]});
+    sim.boot(newcomer);
+    CHECK(sim.run_until([&] { return sim.sees(newcomer, group[1], Status::Alive); }, 1s));
+}
+
 TEST_CASE("JoinGuard: hosts that have left and are each other's new seeds do not wait") {
     Sim sim{GENERATE(from_range(seeds(3))), remembering()};
     const Hosts group = start_group(sim, 3);
