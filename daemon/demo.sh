@@ -92,8 +92,10 @@ show_progress() {
 
 say "Install any missing packages for the build"
 has_packages() { [ -z "$(missing_packages build demo)" ]; }
-# clang only makes the build faster, so it is no reason to ask for root, or to fail.
-check_toolchain && { has_packages || install_packages build demo quick || has_packages; } ||
+# clang only makes the build faster, so it is no reason to ask for root, or to fail. CXX overrides it.
+sets=(build demo)
+[ -n "${CXX:-}" ] || sets+=(quick)
+check_toolchain && { has_packages || install_packages "${sets[@]}" || has_packages; } ||
     { echo "demo: failed"; exit 1; }
 echo "all packages are installed"
 
