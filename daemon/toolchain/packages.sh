@@ -21,7 +21,7 @@ declare -gA package_sets=(
     [cross-arm64]="binutils-aarch64-linux-gnu clang-22 libc6-dev-arm64-cross"
 )
 
-declare -gA oldest_versions=([cmake]=4.4 [g++]=16)
+declare -gA oldest_versions=([cmake]=4.4 [g++]=16 [c++]=16)
 
 # How to recognise a package on another distribution. By default, it is a command of the same name.
 declare -gA package_probes=(
@@ -203,13 +203,45 @@ check_command() {
     check_version "$1" "$version" "this system has"
 }
 
+# is_stale_build FOLDER: succeeds if the folder was configured with a CMake or compiler that is too old.
+is_stale_build() {
+    local cmake compiler
+    cmake=$(grep -oP '^CMAKE_CACHE_M(AJ|IN)OR_VERSION:INTERNAL=\K\d+' "$1/CMakeCache.txt" | paste -sd .)
+    compiler=$(grep -ohsP '^set\(CMAKE_CXX_COMPILER_VERSION "\K[\d.]+' "$1/CMakeFiles/$cmake".*/CMakeCXXCompiler.cmake |
+        tail -n 1)
+    ! { check_version cmake "$cmake" "" && check_version c++ "$compiler" ""; } 2>/dev/null
+}
+
+# A build folder keeps its first CMake and compiler, and would go on using them after an upgrade.
+reset_stale_builds() {
+    local cache folder
+    for cache in build/*/CMakeCache.txt; do
+        folder=${cache%/*}
+        if [ -f "$cache" ] && is_stale_build "$folder"; then
+            echo "$folder was configured with an older compiler or CMake, so it starts afresh." >&2
+            rm -rf "$folder"/{CMakeCache.txt,CMakeFiles,build.ninja} ||
+                { echo "Delete $folder, and try again." >&2; return 1; }
+        fi
+    done
+}
+
+check_default_compiler() {
+    ! command -v c++ >/dev/null || check_command c++ 2>/dev/null || {
+        echo "CMake prefers the command c++ to g++, and $(command -v c++) is too old." \
+            "Put a link named c++ to the new g++ before it on PATH." >&2
+        return 1
+    }
+}
+
 # Debian's own compiler and CMake are too old, so no set has them. CMake checks a compiler that CXX names.
+# Call this at the top of the checkout.
 check_toolchain() {
     local status=0
     check_command cmake || status=1
-    [ -n "${CXX:-}" ] || check_command g++ || status=1
-    [ "$status" = 0 ] || echo 'See "The compiler and CMake" in docs/internals/packaging.md.' >&2
-    return "$status"
+    [ -n "${CXX:-}" ] || { check_command g++ && check_default_compiler; } || status=1
+    [ "$status" != 0 ] || { reset_stale_builds; return; }
+    echo 'See "The compiler and CMake" in docs/internals/packaging.md.' >&2
+    return 1
 }
 
 # Prints the command prefix that gives root: nothing, or sudo. Fails if there is none.

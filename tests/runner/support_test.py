@@ -89,9 +89,10 @@ class Packages(ScriptTest):
         sets = " ".join(name for step in suites.STEPS for name in step.packages)
         self.assertEqual(self.bash(f"source tests/support/packages.sh; check_sets {sets}"), (0, ""))
 
-    def check_toolchain(self, cmake: str, compiler: str, cxx: str = "") -> tuple[int, str]:
+    def check_toolchain(self, cmake: str, compiler: str, cxx: str = "", default: str = "") -> tuple[int, str]:
         return self.bash(f"source daemon/toolchain/packages.sh; cmake() {{ echo '{cmake}'; }}; "
-                         f"g++() {{ echo '{compiler}'; }}; CXX={cxx} check_toolchain")
+                         f"g++() {{ echo '{compiler}'; }}; c++() {{ echo '{default or compiler}'; }}; "
+                         f"CXX={cxx} check_toolchain")
 
     def test_an_old_or_missing_toolchain_is_refused(self) -> None:
         status, output = self.check_toolchain("", "g++ (Debian 14.2.0-19) 14.2.0")
@@ -99,6 +100,24 @@ class Packages(ScriptTest):
         self.assertRegex(output, r"^muster needs cmake 4.4 or later, but this system has none.\n"
                                  r"muster needs g\+\+ 16 or later, but this system has 14.2.0.\nSee .* in docs/")
         self.assertEqual(self.check_toolchain("cmake version 3.31.6", "g++ (GCC) 16.1.1")[0], 1)
+
+    def test_the_compiler_that_cmake_prefers_is_checked(self) -> None:
+        status, output = self.check_toolchain("cmake version 4.4.0", "g++ (GCC) 16.1.1", default="c++ (Debian) 14.2.0")
+        self.assertEqual(status, 1)
+        self.assertIn("Put a link named c++ to the new g++", output)
+
+    def test_only_a_build_folder_of_older_tools_starts_afresh(self) -> None:
+        for folder, major, minor, compiler in (("old-cmake", 3, 31, "16.2.0"), ("old-compiler", 4, 4, "14.2.0"),
+                                               ("current", 4, 10, "16.2.0")):
+            self.write(f"build/{folder}/build.ninja", "")
+            self.write(f"build/{folder}/CMakeCache.txt",
+                       f"CMAKE_CACHE_MAJOR_VERSION:INTERNAL={major}\nCMAKE_CACHE_MINOR_VERSION:INTERNAL={minor}\n")
+            self.write(f"build/{folder}/CMakeFiles/{major}.{minor}.1/CMakeCXXCompiler.cmake",
+                       f'set(CMAKE_CXX_COMPILER_VERSION "{compiler}")\n')
+        status, output = self.check_toolchain("cmake version 4.10.0", "g++ (GCC) 16.2.0")
+        self.assertEqual((status, output.count("starts afresh")), (0, 2), output)
+        self.assertEqual(self.bash("find build -mindepth 2 -maxdepth 2 | cut -d / -f 2 | uniq -c | xargs"),
+                         (0, "3 current\n"))
 
     def test_a_current_toolchain_is_accepted(self) -> None:
         self.assertEqual(self.check_toolchain("cmake version 4.10.0", "g++ (GCC) 16.1.1 20260501 (Red Hat 16.1.1-2)"),
