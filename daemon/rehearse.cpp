@@ -181,18 +181,18 @@ Result<void> validate_rehearsal(const RehearseFlags& flags, std::size_t voters) 
     return {};
 }
 
-int rehearse(const Settings& settings, const RehearseFlags& flags) {
-    const std::size_t voters = settings.election().bootstrap_size();
+int rehearse(const DaemonConfig& config, const RehearseFlags& flags) {
+    const std::size_t voters = config.election().bootstrap_size();
     if (auto result = validate_rehearsal(flags, voters); !result) {
         std::fprintf(stderr, "musterd: %s\n", result.error().text.c_str());
         return 2;
     }
     sim::Rehearsal rehearsal;
-    rehearsal.node = settings.agent.node;
+    rehearsal.node = config.agent.node;
     rehearsal.voters = voters;
-    rehearsal.label = settings.agent.label;
-    rehearsal.keyring = settings.agent.keyring;
-    rehearsal.verify = settings.agent.verify;
+    rehearsal.label = config.agent.label;
+    rehearsal.keyring = config.agent.keyring;
+    rehearsal.verify = config.agent.verify;
     rehearsal.nodes = flags.nodes;
     rehearsal.seed = flags.seed;
     constexpr std::size_t pair_bytes = 2048;  // approximate state per pair of members

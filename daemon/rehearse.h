@@ -20,6 +20,6 @@ Result<void> validate_rehearsal(const RehearseFlags& flags, std::size_t voters =
 
 // Runs the rehearsal and returns the exit code: 0 if the members converged, 1 if they did not or an
 // invariant was violated, and 2 for a usage error.
-int rehearse(const Settings& settings, const RehearseFlags& flags);
+int rehearse(const DaemonConfig& config, const RehearseFlags& flags);
 
 }  // namespace muster

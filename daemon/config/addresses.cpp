@@ -14,8 +14,8 @@ namespace {
 
 class AddressResolver {
 public:
-    AddressResolver(Settings& settings, const HostNetwork& host)
-        : settings_(settings), agent_(settings.agent), names_(settings.names), host_(host) {}
+    AddressResolver(DaemonConfig& config, const HostNetwork& host)
+        : config_(config), agent_(config.agent), names_(config.names), host_(host) {}
 
     Result<void> run() {
         Result<void> result = resolve_bind();
@@ -23,16 +23,16 @@ public:
             result = resolve_advertise();
         if (result && agent_.api.rpc)
             result = resolve_listener("rpc_addr", names_.rpc, *agent_.api.rpc);
-        if (result && settings_.serves_http)
-            result = resolve_listener("http_addr", names_.http, settings_.http.listen);
-        if (result && settings_.serves_dns)
+        if (result && config_.serves_http)
+            result = resolve_listener("http_addr", names_.http, config_.http.listen);
+        if (result && config_.serves_dns)
             result = resolve_listener("dns_addr", names_.dns, agent_.dns.listen);
-        if (result && settings_.serves_consul)
+        if (result && config_.serves_consul)
             result = resolve_listener("consul_addr", names_.consul, agent_.consul.listen);
         // Clients will send this name in their Host header.
         if (!names_.http.empty())
-            settings_.http.names.push_back(names_.http);
-        agent_.consul.names = settings_.http.names;
+            config_.http.names.push_back(names_.http);
+        agent_.consul.names = config_.http.names;
         if (!names_.consul.empty())
             agent_.consul.names.push_back(names_.consul);
         return result;
@@ -145,7 +145,7 @@ private:
     void warn_if_loopback(const std::string& key, const std::string& name,
                           const Endpoint& address) {
         if (!name.empty() && name != "localhost" && address.is_loopback()) {
-            settings_.notes.push_back(
+            config_.notes.push_back(
                 fmt::format("{}: '{}' resolves to the loopback address {}, which other hosts "
                             "cannot reach (see /etc/hosts)",
                             key, name, address.ip_text()));
@@ -164,7 +164,7 @@ private:
         return *Endpoint::parse(host_.has_ipv6 ? "::" : "0.0.0.0", port);
     }
 
-    Settings& settings_;
+    DaemonConfig& config_;
     AgentConfig& agent_;
     const AddressNames& names_;
     const HostNetwork& host_;
@@ -176,8 +176,8 @@ HostNetwork this_host_network() {
     return {net::host_addresses(), net::has_ipv6(), net::look_up_host};
 }
 
-Result<void> resolve_addresses(Settings& settings, const HostNetwork& host) {
-    return AddressResolver(settings, host).run();
+Result<void> resolve_addresses(DaemonConfig& config, const HostNetwork& host) {
+    return AddressResolver(config, host).run();
 }
 
 }  // namespace muster

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "agent/platform/net/host_address.h"
-#include "daemon/config/settings.h"
+#include "daemon/config/daemon_config.h"
 
 namespace muster {
 
@@ -22,8 +22,8 @@ struct HostNetwork {
 
 HostNetwork this_host_network();
 
-// Fills in the addresses that `settings` only names, and appends warnings to settings.notes. May
+// Fills in the addresses that `config` only names, and appends warnings to config.notes. May
 // block. An error may be transient: the name server or the interface may not be up yet.
-Result<void> resolve_addresses(Settings& settings, const HostNetwork& host);
+Result<void> resolve_addresses(DaemonConfig& config, const HostNetwork& host);
 
 }  // namespace muster

@@ -35,9 +35,9 @@ std::string show_setting_to_reader(const ConfigValue& setting) {
     return show_setting(setting);
 }
 
-std::string show_handlers_to_reader(const Settings& settings) {
+std::string show_handlers_to_reader(const DaemonConfig& config) {
     std::vector<std::string> handlers;
-    for (const hooks::Spec& spec : settings.agent.hooks)
+    for (const hooks::Spec& spec : config.agent.hooks)
         if (spec.serf)
             handlers.push_back(spec.on_text + "=" + format::secret_text);
     return quote_list(handlers);
@@ -53,22 +53,22 @@ std::string table_text(const ConfigTable& table, std::string (*show)(const Confi
 
 class EffectiveConfigBuilder {
 public:
-    EffectiveConfigBuilder(const Settings& settings, const Origins& origins,
+    EffectiveConfigBuilder(const DaemonConfig& config, const Origins& origins,
                            std::string profile_name)
-        : settings_(settings), origins_(origins), profile_name_(std::move(profile_name)) {}
+        : config_(config), origins_(origins), profile_name_(std::move(profile_name)) {}
 
     void add(const Option& option) {
         if (option.value.kind == ValueKind::Pairs) {
-            for (const auto& [key, value] : settings_.agent.node.tags)
+            for (const auto& [key, value] : config_.agent.node.tags)
                 add_entry(option, "tag." + key, format::printable(value));
             return;
         }
-        add_entry(option, option.full_key(), option.value.show(settings_));
+        add_entry(option, option.full_key(), option.value.show(config_));
         if (option.key == "event_handler")
-            entries_.back().reader_value = show_handlers_to_reader(settings_);
+            entries_.back().reader_value = show_handlers_to_reader(config_);
         const Origin* const origin = origin_of(option.full_key());
-        const bool by_profile = option.section == "swim" &&
-                                settings_.profile != swim::Profile::Lan && origin == nullptr;
+        const bool by_profile =
+            option.section == "swim" && config_.profile != swim::Profile::Lan && origin == nullptr;
         if (by_profile) {
             entries_.back().source = "profile";
             entries_.back().where = profile_name_;
@@ -116,7 +116,7 @@ private:
         entries_.push_back(std::move(entry));
     }
 
-    const Settings& settings_;
+    const DaemonConfig& config_;
     const Origins& origins_;
     const std::string profile_name_;
     std::vector<api::ConfigEntry> entries_;
@@ -124,25 +124,25 @@ private:
 
 }  // namespace
 
-std::vector<api::ConfigEntry> effective_config(const Settings& settings, const Origins& origins,
+std::vector<api::ConfigEntry> effective_config(const DaemonConfig& config, const Origins& origins,
                                                const std::vector<ConfigTable>& rings,
                                                const std::vector<ConfigTable>& hooks,
                                                const std::vector<ConfigTable>& provides) {
     const std::vector<Option> options = all_options();
-    EffectiveConfigBuilder builder(settings, origins,
-                                   find_option(options, "", "profile")->value.show(settings));
+    EffectiveConfigBuilder builder(config, origins,
+                                   find_option(options, "", "profile")->value.show(config));
     for (const Option& option : options)
         builder.add(option);
-    for (std::size_t i = 0; i < rings.size() && i < settings.agent.node.rings.size(); ++i)
-        builder.add("ring", settings.agent.node.rings[i].name, rings[i]);
+    for (std::size_t i = 0; i < rings.size() && i < config.agent.node.rings.size(); ++i)
+        builder.add("ring", config.agent.node.rings[i].name, rings[i]);
     std::vector<std::string> names;
-    for (const hooks::Spec& spec : settings.agent.hooks)
+    for (const hooks::Spec& spec : config.agent.hooks)
         if (!spec.serf)
             names.push_back(spec.name);
     for (std::size_t i = 0; i < hooks.size() && i < names.size(); ++i)
         builder.add("hook", names[i], hooks[i]);
-    for (std::size_t i = 0; i < provides.size() && i < settings.agent.services.size(); ++i)
-        builder.add("provide", settings.agent.services[i].name.to_string(), provides[i]);
+    for (std::size_t i = 0; i < provides.size() && i < config.agent.services.size(); ++i)
+        builder.add("provide", config.agent.services[i].name.to_string(), provides[i]);
     return builder.take();
 }
 

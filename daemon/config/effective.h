@@ -5,16 +5,16 @@
 #include <vector>
 
 #include "agent/frontends/api/protocol/status.h"
+#include "daemon/config/daemon_config.h"
 #include "daemon/config/origin.h"
-#include "daemon/config/settings.h"
 
 namespace muster {
 
 // Returns one entry per option in the order of all_options(), with one entry per tag ("tag.role").
 // The [[ring]] tables ("ring.NAME") and [[hook]] tables ("hook.NAME") follow, each with its keys as
 // written in the file.
-// REQUIRES: `settings` was loaded without errors from these origins and tables.
-std::vector<api::ConfigEntry> effective_config(const Settings& settings, const Origins& origins,
+// REQUIRES: `config` was loaded without errors from these origins and tables.
+std::vector<api::ConfigEntry> effective_config(const DaemonConfig& config, const Origins& origins,
                                                const std::vector<ConfigTable>& rings,
                                                const std::vector<ConfigTable>& hooks,
                                                const std::vector<ConfigTable>& provides);

@@ -39,8 +39,8 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
 }
 
 // Names the file for changes to encrypt_key, and loads it if an earlier run has written it.
-Result<void> find_rotated_keys(Settings& settings, const Environment& environment) {
-    AgentConfig& agent = settings.agent;
+Result<void> find_rotated_keys(DaemonConfig& config, const Environment& environment) {
+    AgentConfig& agent = config.agent;
     if (agent.data_dir.empty())
         return {};
     const swim::Key configured = agent.keyring.keys().front();
@@ -53,57 +53,56 @@ Result<void> find_rotated_keys(Settings& settings, const Environment& environmen
         return keyring.error();
     agent.keyring = *std::move(keyring);
     if (agent.keyring.keys().front() != configured) {
-        settings.notes.push_back("encrypt_key has been rotated, so the keys in " +
-                                 agent.keyring_file +
-                                 " are used (set encrypt_key to the first key in that file once "
-                                 "the rotation is complete)");
+        config.notes.push_back("encrypt_key has been rotated, so the keys in " +
+                               agent.keyring_file +
+                               " are used (set encrypt_key to the first key in that file once "
+                               "the rotation is complete)");
     }
     return {};
 }
 
-Result<void> find_shared_keys(Settings& settings, const Environment& environment) {
+Result<void> find_shared_keys(DaemonConfig& config, const Environment& environment) {
     const std::string credential = credential_path(environment, "keyring");
-    if (!settings.agent.keyring.empty()) {
-        if (!settings.agent.keyring_file.empty())
+    if (!config.agent.keyring.empty()) {
+        if (!config.agent.keyring_file.empty())
             return {};  // validation reports the conflict
-        settings.uses_encrypt_key = true;
+        config.uses_encrypt_key = true;
         if (!credential.empty()) {
-            settings.notes.emplace_back(
+            config.notes.emplace_back(
                 "the systemd credential is ignored because encrypt_key is set (remove one of "
                 "them)");
         }
-        return find_rotated_keys(settings, environment);
+        return find_rotated_keys(config, environment);
     }
-    const bool is_named = !settings.agent.keyring_file.empty();
-    const std::string file = is_named ? settings.agent.keyring_file
-                             : settings.agent.data_dir.empty()
-                                 ? ""
-                                 : settings.agent.data_dir + file_name;
+    const bool is_named = !config.agent.keyring_file.empty();
+    const std::string file = is_named                        ? config.agent.keyring_file
+                             : config.agent.data_dir.empty() ? ""
+                                                             : config.agent.data_dir + file_name;
     const bool has_file = environment.has_file(file);
     if (has_file || (is_named && credential.empty())) {
         Result<swim::Keyring> keyring = environment.read_keyring(file);
         if (!keyring)
             return keyring.error();
-        settings.agent.keyring = *std::move(keyring);
-        settings.agent.keyring_file = file;
+        config.agent.keyring = *std::move(keyring);
+        config.agent.keyring_file = file;
         if (credential.empty())
             return {};
-        std::string note = unused_credential_warning(settings.agent.keyring, file,
+        std::string note = unused_credential_warning(config.agent.keyring, file,
                                                      environment.read_credential(credential));
         if (!note.empty())
-            settings.notes.push_back(std::move(note));
+            config.notes.push_back(std::move(note));
         return {};
     }
-    const std::string& data_dir = settings.agent.data_dir;
+    const std::string& data_dir = config.agent.data_dir;
     const bool had_keys =
         !data_dir.empty() && environment.has_file(data_dir + store::encrypted_marker);
     if (credential.empty()) {
-        if (!had_keys || settings.allow_unencrypted || settings.agent.node.identity)
+        if (!had_keys || config.allow_unencrypted || config.agent.node.identity)
             return {};
         if (has_host_list(data_dir, environment)) {  // see needs_identity()
-            if (settings.identity_is_unreadable)
+            if (config.identity_is_unreadable)
                 return {};
-            return store::missing_identity_error(data_dir, settings.agent.node.swim.name);
+            return store::missing_identity_error(data_dir, config.agent.node.swim.name);
         }
         return Error{
             fmt::format("the last run in {} encrypted its gossip, but no key is configured and {} "
@@ -114,10 +113,10 @@ Result<void> find_shared_keys(Settings& settings, const Environment& environment
     Result<swim::Keyring> keyring = environment.read_credential(credential);
     if (!keyring)
         return keyring.error();
-    settings.agent.keyring = *std::move(keyring);
-    settings.agent.keyring_file = file;
-    settings.agent.keyring_was_lost = had_keys;
-    settings.seeds_keyring = !file.empty();
+    config.agent.keyring = *std::move(keyring);
+    config.agent.keyring_file = file;
+    config.agent.keyring_was_lost = had_keys;
+    config.seeds_keyring = !file.empty();
     return {};
 }
 
@@ -159,9 +158,9 @@ bool needs_identity(const std::string& data_dir, const Environment& environment)
     return has_host_list(data_dir, environment) && !environment.has_file(data_dir + file_name);
 }
 
-Result<void> find_keys(Settings& settings, const Environment& environment) {
-    Result<void> result = find_shared_keys(settings, environment);
-    AgentConfig& agent = settings.agent;
+Result<void> find_keys(DaemonConfig& config, const Environment& environment) {
+    Result<void> result = find_shared_keys(config, environment);
+    AgentConfig& agent = config.agent;
     if (!agent.node.identity || agent.data_dir.empty())
         return result;
     const std::string own_file = agent.data_dir + file_name;
@@ -174,8 +173,8 @@ Result<void> find_keys(Settings& settings, const Environment& environment) {
     // The other sources may hold a key that an evicted host knows.
     const Result<swim::Keyring> stored = environment.read_keyring(own_file);
     agent.keyring = stored ? *stored : swim::Keyring();
-    agent.keyring_was_lost = settings.seeds_keyring = false;
-    settings.notes.clear();
+    agent.keyring_was_lost = config.seeds_keyring = false;
+    config.notes.clear();
     return {};
 }
 

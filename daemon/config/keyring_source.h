@@ -17,8 +17,8 @@
 // An agent with an identity needs these keys only until it has a host list.
 #pragma once
 
+#include "daemon/config/daemon_config.h"
 #include "daemon/config/environment.h"
-#include "daemon/config/settings.h"
 #include "swim/base/result.h"
 
 namespace muster {
@@ -38,8 +38,8 @@ bool has_host_list(const std::string& data_dir, const Environment& environment);
 bool needs_identity(const std::string& data_dir, const Environment& environment);
 
 // Sets agent.keyring, agent.keyring_file, agent.keyring_was_lost, uses_encrypt_key, seeds_keyring
-// and notes in `settings`.
+// and notes in `config`.
 // REQUIRES: agent.data_dir has its final value.
-Result<void> find_keys(Settings& settings, const Environment& environment);
+Result<void> find_keys(DaemonConfig& config, const Environment& environment);
 
 }  // namespace muster

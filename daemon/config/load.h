@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "agent/frontends/api/protocol/status.h"
+#include "daemon/config/daemon_config.h"
 #include "daemon/config/environment.h"
 #include "daemon/config/file_notes.h"
 #include "daemon/config/flags.h"
-#include "daemon/config/settings.h"
 
 namespace muster {
 
@@ -35,7 +35,7 @@ struct LoadedConfig {
     std::vector<std::string> consul_paths;  // for Action::ImportConsul
     std::string backup_path;                // for Action::Restore
     std::string help;
-    Settings settings;
+    DaemonConfig config;
     std::vector<std::string> errors;    // each names the origin, the problem and the fix
     std::vector<std::string> warnings;  // input that is ignored or unsafe
     // The only error is that the keyring file cannot be read, or cannot be read safely. A later

@@ -15,7 +15,7 @@ namespace muster {
 // Fails if the agent must not start. If only its loopback address lets it start, it is kept at that
 // address, and does not follow its interface to another.
 // REQUIRES: resolve_addresses() has succeeded.
-Result<void> refuse_open_gossip(Settings& settings, const Environment& environment);
+Result<void> refuse_open_gossip(DaemonConfig& config, const Environment& environment);
 
 // Returns the warning of --validate if a start would lack a key or an identity, or else an empty
 // string. It is no error, because a shell often lacks the agent's variables.

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "daemon/config/daemon_config.h"
 #include "daemon/config/environment.h"
-#include "daemon/config/settings.h"
 
 namespace muster {
 
@@ -26,14 +26,14 @@ enum class ValueKind : std::uint8_t {
 
 struct Option;
 
-// Connects an option to its field in Settings.
+// Connects an option to its field in DaemonConfig.
 struct OptionValue {
-    // Stores `values` in `settings`, or returns an error. A scalar has exactly one value.
-    using Parse = Result<void> (*)(const Option& option, Settings& settings,
+    // Stores `values` in `config`, or returns an error. A scalar has exactly one value.
+    using Parse = Result<void> (*)(const Option& option, DaemonConfig& config,
                                    const std::vector<std::string>& values);
     // Returns the current value as text, or "" if it is unset. Hides secrets.
-    using Show = std::string (*)(const Settings& settings);
-    using SetDefault = void (*)(Settings& settings, const Environment& environment);
+    using Show = std::string (*)(const DaemonConfig& config);
+    using SetDefault = void (*)(DaemonConfig& config, const Environment& environment);
 
     ValueKind kind = ValueKind::Text;
     Parse parse = nullptr;

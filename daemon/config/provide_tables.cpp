@@ -258,19 +258,19 @@ const std::vector<Option>& provide_options() {
 }
 
 std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>& tables,
-                                                 const Settings& settings,
+                                                 const DaemonConfig& config,
                                                  const Environment& environment,
                                                  std::vector<std::string>& errors) {
-    const NodeConfig& node = settings.agent.node;
+    const NodeConfig& node = config.agent.node;
     const services::Room room{node.tags,
-                              election::longest_candidate_tag(settings.election().candidate),
+                              election::longest_candidate_tag(config.election().candidate),
                               node.extra_instances};
-    const std::vector<std::uint16_t>& untested_ports = settings.agent.routing.untested_ports;
+    const std::vector<std::uint16_t>& untested_ports = config.agent.routing.untested_ports;
     const std::size_t earlier_errors = errors.size();
     std::vector<services::Spec> specs =
         read_provide_tables(tables, std::nullopt, untested_ports, environment, errors);
     const Result<void> fit = check_specs_fit(specs, room);
-    if (fit || specs.empty())  // validate_settings() checks the tags alone
+    if (fit || specs.empty())  // validate_config() checks the tags alone
         return specs;
     if (check_specs_fit(specs, {{}, room.muster_tag, room.extra_instances})) {
         errors.push_back("tag: " + fit.error().text);

@@ -13,9 +13,9 @@ namespace muster {
 const std::vector<Option>& provide_options();
 
 // Returns the instances that `tables` declare. They must fit into the metadata together with the
-// tags in `settings`. Appends errors, each with its file and line, to `errors`.
+// tags in `config`. Appends errors, each with its file and line, to `errors`.
 std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>& tables,
-                                                 const Settings& settings,
+                                                 const DaemonConfig& config,
                                                  const Environment& environment,
                                                  std::vector<std::string>& errors);
 

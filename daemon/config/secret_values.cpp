@@ -20,8 +20,8 @@ bool is_secret_value(const Option& option, std::string_view text,
            (option.key != "headers" || format::is_secret_header(name));
 }
 
-bool any_secret(const std::vector<ConfigValue>& settings, const std::vector<Option>& options) {
-    return std::ranges::any_of(settings, [&](const ConfigValue& setting) {
+bool any_secret(const std::vector<ConfigValue>& config, const std::vector<Option>& options) {
+    return std::ranges::any_of(config, [&](const ConfigValue& setting) {
         return std::ranges::any_of(setting.values, [&](const std::string& text) {
             return is_secret_value(*setting.option, text, options);
         });

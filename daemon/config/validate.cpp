@@ -17,8 +17,9 @@ namespace {
 
 class Validator {
 public:
-    Validator(const Settings& settings, const Origins& origins, const std::vector<Option>& options)
-        : settings_(settings), origins_(origins), options_(options) {}
+    Validator(const DaemonConfig& config, const Origins& origins,
+              const std::vector<Option>& options)
+        : config_(config), origins_(origins), options_(options) {}
 
     std::vector<std::string> run() {
         check_addresses();
@@ -29,7 +30,7 @@ public:
         check_swim();
         check_cluster();
         check_election();
-        require_positive("journal.keep", settings_.agent.retention.keep);
+        require_positive("journal.keep", config_.agent.retention.keep);
         return std::move(errors_);
     }
 
@@ -69,65 +70,66 @@ private:
     }
 
     void check_addresses() {
-        const Settings& s = settings_;
-        if (!s.agent.http_socket.empty() && s.agent.http_socket == s.agent.api.path)
+        const DaemonConfig& config = config_;
+        if (!config.agent.http_socket.empty() && config.agent.http_socket == config.agent.api.path)
             fail("http_socket", "api", "http_socket and api must be different paths");
         // Names are not resolved yet, and localhost is the only one that is certain to be loopback.
-        if (s.agent.api.rpc && !s.agent.api.rpc->is_loopback() && s.names.rpc != "localhost" &&
-            s.agent.api.auth_key.empty()) {
+        if (config.agent.api.rpc && !config.agent.api.rpc->is_loopback() &&
+            config.names.rpc != "localhost" && config.agent.api.auth_key.empty()) {
             fail("rpc_addr",
-                 net::HostPort{*s.agent.api.rpc, s.names.rpc}.to_string() +
+                 net::HostPort{*config.agent.api.rpc, config.names.rpc}.to_string() +
                      " is not a loopback address, so it requires a token (set rpc_auth)");
         }
-        if (!s.agent.api.auth_key.empty() && !s.agent.api.rpc)
+        if (!config.agent.api.auth_key.empty() && !config.agent.api.rpc)
             fail("rpc_auth", "has no effect without rpc_addr");
-        const bool is_dual_stack = s.agent.bind.is_wildcard() && !s.agent.bind.is_ipv4();
-        const bool are_both_ips = s.agent.advertise && !s.agent.advertise->is_unspecified() &&
-                                  !s.agent.bind.is_unspecified();
-        if (are_both_ips && s.agent.advertise->is_ipv4() != s.agent.bind.is_ipv4() &&
+        const bool is_dual_stack = config.agent.bind.is_wildcard() && !config.agent.bind.is_ipv4();
+        const bool are_both_ips = config.agent.advertise &&
+                                  !config.agent.advertise->is_unspecified() &&
+                                  !config.agent.bind.is_unspecified();
+        if (are_both_ips && config.agent.advertise->is_ipv4() != config.agent.bind.is_ipv4() &&
             !is_dual_stack) {
             fail("advertise", "bind",
                  fmt::format("the advertise address {} and the bind address {} must both be IPv4 "
                              "or both be IPv6",
-                             s.agent.advertise->to_string(), s.agent.bind.to_string()));
+                             config.agent.advertise->to_string(), config.agent.bind.to_string()));
         }
     }
 
     void check_consul_writes() {
-        const Settings& s = settings_;
-        const registry::Config& writes = s.agent.registration;
+        const DaemonConfig& config = config_;
+        const registry::Config& writes = config.agent.registration;
         const char* const token_key =
             writes.token_file.empty() ? "consul_token" : "consul_token_file";
         const char* const key = writes.without_token ? "consul_writes_without_token" : token_key;
-        if (s.agent.consul.kv != consul::KvMode::Off && !s.serves_consul)
+        if (config.agent.consul.kv != consul::KvMode::Off && !config.serves_consul)
             fail("consul_kv", "has no effect without consul_addr");
-        else if (s.agent.consul.kv == consul::KvMode::Write && !writes.enabled())
+        else if (config.agent.consul.kv == consul::KvMode::Write && !writes.enabled())
             fail("consul_kv", "needs consul_token for writes (or set it to read)");
-        if (writes.enabled() && !s.serves_consul) {
+        if (writes.enabled() && !config.serves_consul) {
             fail(key, "has no effect without consul_addr");
         } else if (writes.without_token && !writes.token.empty()) {
             fail(key, "cannot be combined with " + name(token_key));
-        } else if (writes.without_token && !s.agent.consul.listen.is_loopback() &&
-                   s.names.consul != "localhost") {
+        } else if (writes.without_token && !config.agent.consul.listen.is_loopback() &&
+                   config.names.consul != "localhost") {
             fail(key, "requires a loopback address in consul_addr (set consul_token instead)");
         }
     }
 
     void check_tags() {
-        const Bytes muster_tag = election::longest_candidate_tag(settings_.election().candidate);
-        if (auto result = services::check_room(settings_.agent.node.tags, {}, muster_tag); !result)
+        const Bytes muster_tag = election::longest_candidate_tag(config_.election().candidate);
+        if (auto result = services::check_room(config_.agent.node.tags, {}, muster_tag); !result)
             fail("tag", result.error().text);
     }
 
     void check_storage() {
-        if (settings_.ephemeral && !settings_.agent.data_dir.empty()) {
+        if (config_.ephemeral && !config_.agent.data_dir.empty()) {
             fail("ephemeral", "data_dir",
                  fmt::format("{} and {} cannot be combined", name("ephemeral"), name("data_dir")));
         }
     }
 
     void check_keys() {
-        if (!settings_.agent.keyring_file.empty() && !settings_.uses_encrypt_key &&
+        if (!config_.agent.keyring_file.empty() && !config_.uses_encrypt_key &&
             origin_of("encrypt_key").source != Source::Default) {
             fail("encrypt_key", "keyring",
                  fmt::format("{} and {} cannot be combined", name("encrypt_key"), name("keyring")));
@@ -135,7 +137,7 @@ private:
     }
 
     void check_swim() {
-        const swim::Config& c = settings_.agent.node.swim;
+        const swim::Config& c = config_.agent.node.swim;
         if (c.probe_interval > Duration::zero() && c.probe_timeout >= c.probe_interval) {
             fail("swim.probe_timeout", "swim.probe_interval",
                  fmt::format("probe_timeout ({}) must be shorter than probe_interval ({}) to leave "
@@ -149,7 +151,7 @@ private:
     }
 
     void check_cluster() {
-        const cluster::Config& c = settings_.agent.node.cluster;
+        const cluster::Config& c = config_.agent.node.cluster;
         constexpr Duration min_broadcast_timeout = std::chrono::seconds(1);
         if (c.broadcast_timeout < min_broadcast_timeout) {
             fail("cluster.broadcast_timeout", "broadcast_timeout (" +
@@ -170,8 +172,8 @@ private:
     bool is_set(std::string_view key) const { return origin_of(key).source != Source::Default; }
 
     void check_election() {
-        const election::Config& e = settings_.election();
-        if (e.candidate && (settings_.ephemeral || settings_.agent.data_dir.empty())) {
+        const election::Config& e = config_.election();
+        if (e.candidate && (config_.ephemeral || config_.agent.data_dir.empty())) {
             fail("voter", is_set("ephemeral") ? "ephemeral" : "",
                  "a voter requires a data directory to store its votes (set --data-dir, or remove "
                  "--voter)");
@@ -181,12 +183,12 @@ private:
                  "voter cannot be combined with election.mode = \"" +
                      std::string(e.mode == election::Mode::View ? "view" : "off") + "\"");
         }
-        if (e.candidate && settings_.agent.node.swim.name.size() > election::max_name) {
+        if (e.candidate && config_.agent.node.swim.name.size() > election::max_name) {
             fail(
                 "voter", "node",
                 fmt::format("a voter's name must be at most {} bytes, but '{}' has {} (see --node)",
-                            election::max_name, settings_.agent.node.swim.name,
-                            settings_.agent.node.swim.name.size()));
+                            election::max_name, config_.agent.node.swim.name,
+                            config_.agent.node.swim.name.size()));
         }
         if (e.expect != 0 && !e.list.empty())
             fail("expect", "election.voters", "expect and election.voters cannot be combined");
@@ -204,7 +206,7 @@ private:
             fail("election.voters", "\"" + *duplicate + "\" is listed twice");
     }
 
-    const Settings& settings_;
+    const DaemonConfig& config_;
     const Origins& origins_;
     const std::vector<Option>& options_;
     std::vector<std::string> errors_;
@@ -212,9 +214,9 @@ private:
 
 }  // namespace
 
-std::vector<std::string> validate_settings(const Settings& settings, const Origins& origins,
-                                           const std::vector<Option>& options) {
-    return Validator(settings, origins, options).run();
+std::vector<std::string> validate_config(const DaemonConfig& config, const Origins& origins,
+                                         const std::vector<Option>& options) {
+    return Validator(config, origins, options).run();
 }
 
 }  // namespace muster

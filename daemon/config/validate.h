@@ -1,4 +1,4 @@
-// Validates the settings as a whole, after every option has been parsed. Pure.
+// Validates the configuration as a whole, after every option has been parsed. Pure.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 namespace muster {
 
 // Returns an error for each conflict or invalid value. Each error starts with the value's origin.
-std::vector<std::string> validate_settings(const Settings& settings, const Origins& origins,
-                                           const std::vector<Option>& options);
+std::vector<std::string> validate_config(const DaemonConfig& config, const Origins& origins,
+                                         const std::vector<Option>& options);
 
 }  // namespace muster

@@ -23,10 +23,10 @@ Duration monotonic() {
 
 }  // namespace
 
-SystemdService::SystemdService(const ServiceSettings& settings, const VariableLookup& variable,
+SystemdService::SystemdService(const ServiceConfig& config, const VariableLookup& variable,
                                Log& log)
     : socket_(variable("NOTIFY_SOCKET")),
-      reporter_({settings.ready_timeout, watchdog_timeout(variable, getpid())},
+      reporter_({config.ready_timeout, watchdog_timeout(variable, getpid())},
                 TimePoint(monotonic())),
       log_(log) {
     if (!socket_.is_open())

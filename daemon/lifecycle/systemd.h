@@ -7,7 +7,7 @@
 
 #include "agent/agent.h"
 #include "agent/platform/log/log.h"
-#include "daemon/config/settings.h"
+#include "daemon/config/daemon_config.h"
 #include "daemon/lifecycle/sd_notify.h"
 #include "daemon/lifecycle/status_reporter.h"
 
@@ -16,7 +16,7 @@ namespace muster {
 class SystemdService {
 public:
     // Throws std::system_error if the timer cannot be created. REQUIRES: `log` outlives this.
-    SystemdService(const ServiceSettings& settings, const VariableLookup& variable, Log& log);
+    SystemdService(const ServiceConfig& config, const VariableLookup& variable, Log& log);
     ~SystemdService();
     SystemdService(const SystemdService&) = delete;
     SystemdService& operator=(const SystemdService&) = delete;

@@ -9,7 +9,7 @@
 
 namespace {
 
-void print_option(const muster::Option& option, const muster::Settings& defaults) {
+void print_option(const muster::Option& option, const muster::DaemonConfig& defaults) {
     const std::string value = option.value.show != nullptr ? option.value.show(defaults) : "";
     std::cout << option.section << '\t' << option.key << '\t' << value << '\t';
     if (option.has_flag())
@@ -31,7 +31,7 @@ int main() {
     Environment environment;
     environment.variable = [](const char*) { return nullptr; };
     environment.is_root = true;
-    Settings defaults = load({}, environment).settings;
+    DaemonConfig defaults = load({}, environment).config;
     defaults.agent.node.swim.name.clear();  // depends on the host
     for (const auto& table : {all_options(), ring_options(), provide_options(), hook_options()})
         for (const Option& option : table)

@@ -39,13 +39,14 @@ LoadedConfig load_flags(const Arguments& arguments) {
     return load(arguments, environment);
 }
 
-Result<Settings> resolved(const Arguments& arguments, const HostNetwork& host = example_network()) {
+Result<DaemonConfig> resolved(const Arguments& arguments,
+                              const HostNetwork& host = example_network()) {
     LoadedConfig loaded = load_flags(arguments);
     if (!loaded.errors.empty())
         return Error{loaded.errors.front()};
-    if (auto result = resolve_addresses(loaded.settings, host); !result)
+    if (auto result = resolve_addresses(loaded.config, host); !result)
         return result.error();
-    return loaded.settings;
+    return loaded.config;
 }
 
 }  // namespace
@@ -64,9 +65,9 @@ TEST_CASE("resolve_addresses: finds the bind address") {
         {{"--interface=eth1", "--bind=0.0.0.0:1"}, "[fd01::1]:1"},
     }));
     CAPTURE(arguments);
-    const Result<Settings> settings = resolved(arguments);
-    REQUIRE(settings);
-    CHECK(settings->agent.bind.to_string() == bind);
+    const Result<DaemonConfig> config = resolved(arguments);
+    REQUIRE(config);
+    CHECK(config->agent.bind.to_string() == bind);
 }
 
 TEST_CASE("resolve_addresses: the default bind prefers IPv4, and works without IPv6") {
@@ -78,14 +79,14 @@ TEST_CASE("resolve_addresses: the default bind prefers IPv4, and works without I
 }
 
 TEST_CASE("resolve_addresses: resolves the other addresses") {
-    const Result<Settings> settings =
+    const Result<DaemonConfig> config =
         resolved({"--advertise=nat:1", "--rpc-addr=localhost", "--http-addr=Box"});
-    REQUIRE(settings);
-    CHECK(settings->agent.advertise->to_string() == "192.0.2.1:1");
-    CHECK(settings->agent.api.rpc->to_string() == "127.0.0.1:7373");
-    CHECK(settings->http.listen.to_string() == "10.0.0.1:7374");
-    CHECK(settings->http.names == Arguments{"box"});
-    CHECK(settings->notes.empty());
+    REQUIRE(config);
+    CHECK(config->agent.advertise->to_string() == "192.0.2.1:1");
+    CHECK(config->agent.api.rpc->to_string() == "127.0.0.1:7373");
+    CHECK(config->http.listen.to_string() == "10.0.0.1:7374");
+    CHECK(config->http.names == Arguments{"box"});
+    CHECK(config->notes.empty());
     CHECK(resolved({"--http-addr=:1"})->http.listen.to_string() == "[::]:1");
     CHECK(resolved({"--dns-addr=localhost"})->agent.dns.listen.to_string() == "127.0.0.1:8600");
     CHECK(resolved({"--dns-addr=:1"})->agent.dns.listen.to_string() == "[::]:1");
@@ -105,7 +106,7 @@ TEST_CASE("resolve_addresses: an error names the option and the cause") {
         {{"--rpc-addr=:7373"}, ":7373 is not a loopback address, so it requires a token"},
         {{"--rpc-addr=box"}, "requires a token"},
     }));
-    const Result<Settings> settings = resolved(arguments);
-    REQUIRE_FALSE(settings);
-    CHECK_THAT(settings.error().text, Catch::Contains(text));
+    const Result<DaemonConfig> config = resolved(arguments);
+    REQUIRE_FALSE(config);
+    CHECK_THAT(config.error().text, Catch::Contains(text));
 }

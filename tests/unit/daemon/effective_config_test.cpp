@@ -142,7 +142,7 @@ TEST_CASE("load: reads conf.d in order after the main file") {
         host.load().errors ==
         std::vector<std::string>{"/e/conf.d/20.toml:2: unknown key 'nod' (did you mean 'node'?)"});
     host.files["/e/conf.d/20.toml"] = "node = \"m\"\n";
-    const Settings s = host.load().settings;
+    const DaemonConfig s = host.load().config;
     CHECK(s.agent.seeds == std::vector<std::string>{"b", "c"});
     CHECK(s.agent.node.swim.name == "m");
     REQUIRE(s.agent.hooks.size() == 2);
@@ -177,6 +177,6 @@ TEST_CASE("load: skips conf.d if the configuration comes from stdin") {
     Host host;
     host.files = {{"-", "node = \"n\"\n"}, {"conf.d/1.toml", "node = \"m\"\n"}};
     host.arguments = {"--config=-"};
-    CHECK(host.load().settings.agent.node.swim.name == "n");
+    CHECK(host.load().config.agent.node.swim.name == "n");
     CHECK(host.load().config_file == "-");
 }

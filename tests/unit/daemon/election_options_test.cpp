@@ -31,17 +31,17 @@ std::string errors(const std::vector<std::string>& arguments, const std::string&
 TEST_CASE("load: reads a voter's bootstrap options from flags and the file") {
     const LoadedConfig flags = load_with({"--voter", "--expect", "3", "--data-dir", "/d"});
     REQUIRE(flags.errors.empty());
-    CHECK(flags.settings.election().candidate);
-    CHECK(flags.settings.election().expect == 3);
-    CHECK(flags.settings.election().mode == election::Mode::Auto);
-    CHECK(flags.settings.election().timing.lease_ms == 800);
+    CHECK(flags.config.election().candidate);
+    CHECK(flags.config.election().expect == 3);
+    CHECK(flags.config.election().mode == election::Mode::Auto);
+    CHECK(flags.config.election().timing.lease_ms == 800);
     const LoadedConfig file = load_with(
         {},
         "data_dir = \"/d\"\nvoter = true\n[election]\nmode = \"quorum\"\ntiming = \"fast\"\n"
         "voters = [\"a\", \"b\", \"c\"]\npriority = 0\nreplace_after = \"1h\"\n"
         "cluster = \"00000000000000ab\"\n");
     REQUIRE(file.errors.empty());
-    const election::Config& e = file.settings.election();
+    const election::Config& e = file.config.election();
     CHECK(e.mode == election::Mode::Quorum);
     CHECK(e.timing.lease_ms == 150);
     CHECK(e.list == std::vector<Bytes>{"a", "b", "c"});

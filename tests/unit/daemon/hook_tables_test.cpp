@@ -32,7 +32,7 @@ std::vector<Spec> hooks_of(const LoadedConfig& ok) {
     for (const std::string& error : ok.errors)
         UNSCOPED_INFO(error);
     REQUIRE(ok.errors.empty());
-    return ok.settings.agent.hooks;
+    return ok.config.agent.hooks;
 }
 
 std::string only_error(const LoadedConfig& wrong) {
@@ -88,7 +88,7 @@ TEST_CASE("Hook tables: all keys are read, and hooks keep their order") {
     log.shell = true;
     log.batch = 2s;
     CHECK(hooks[1] == log);
-    CHECK(loaded("node = \"n\"\n").settings.agent.hooks.empty());
+    CHECK(loaded("node = \"n\"\n").config.agent.hooks.empty());
 }
 
 TEST_CASE("Hook tables: an invalid value is reported with its file, line and key") {
@@ -327,7 +327,7 @@ TEST_CASE("hook tables: only an agent with a runner, or root, accepts user") {
     const LoadedConfig service = loaded(file, {}, {{"MUSTER_RUNNER_SOCKET", "/run/r.sock"}});
     CHECK(hooks_of(service).at(0).user == "www-data");
     CHECK(hooks_of(service).at(0).file == "m.toml");
-    CHECK(service.settings.agent.runner_socket == "/run/r.sock");
+    CHECK(service.config.agent.runner_socket == "/run/r.sock");
     CHECK(service.warnings.empty());
     CHECK(hooks_of(loaded(file, {"--validate"})).size() == 1);
 }

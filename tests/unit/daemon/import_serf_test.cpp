@@ -52,7 +52,7 @@ ImportResult imported_flags(const Words& command_line) {
 }
 
 // Loads the imported configuration as musterd would.
-Settings settings_of(const ImportResult& made) {
+DaemonConfig config_of(const ImportResult& made) {
     for (const std::string& error : made.errors)
         UNSCOPED_INFO(error);
     REQUIRE(made.errors.empty());
@@ -66,7 +66,7 @@ Settings settings_of(const ImportResult& made) {
     for (const std::string& error : loaded.errors)
         UNSCOPED_INFO(error);
     REQUIRE(loaded.errors.empty());
-    return loaded.settings;
+    return loaded.config;
 }
 
 bool has_note(const ImportResult& made, std::string_view beginning) {
@@ -77,7 +77,7 @@ bool has_note(const ImportResult& made, std::string_view beginning) {
 }  // namespace
 
 TEST_CASE("import_serf: converts every key that has an equivalent") {
-    const Settings s = settings_of(imported({R"({
+    const DaemonConfig s = config_of(imported({R"({
         "node_name": "a1", "bind": "127.0.0.1:9946", "advertise": "10.0.0.9:1",
         "role": "web", "tags": {"zone": "1", "with.dot": "\"x\"\\\u0001"},
         "encrypt_key": "AAECAwQFBgcICQoLDA0ODw==",
@@ -115,7 +115,7 @@ TEST_CASE("import_serf: converts every key that has an equivalent") {
 
 TEST_CASE("import_serf: uses a keyring path that the service can write") {
     const ImportResult made = imported({R"({"keyring_file": "/etc/serf/keys"})"});
-    CHECK(settings_of(made).agent.keyring_file == "/var/lib/muster/keyring");
+    CHECK(config_of(made).agent.keyring_file == "/var/lib/muster/keyring");
     CHECK(has_note(made,
                    "keyring_file: copy it to where musterd.service can update it: install -D "
                    "-m 600 -o muster -T /etc/serf/keys /var/lib/muster/keyring"));
@@ -131,7 +131,7 @@ TEST_CASE("import_serf: a key without an equivalent gets a note with advice") {
         R"("enable_syslog": true)", R"("syslog_facility": "LOCAL1")", R"("statsite_addr": "h:1")",
         R"("statsd_addr": "h:2")");
     const ImportResult made = imported({"{" + key + "}"});
-    settings_of(made);
+    config_of(made);
     const std::string name = key.substr(1, key.find('"', 1) - 1);
     CHECK(has_note(made, name + ": "));
     CHECK(!made.toml.contains(name));
@@ -139,12 +139,12 @@ TEST_CASE("import_serf: a key without an equivalent gets a note with advice") {
 
 TEST_CASE("import_serf: discover is imported and needs no seeds") {
     const ImportResult made = imported({R"({"discover": "Prod"})"});
-    CHECK(settings_of(made).agent.discover == "Prod");
+    CHECK(config_of(made).agent.discover == "Prod");
     CHECK_FALSE(has_note(made, "join: "));
 }
 
 TEST_CASE("import_serf: merges several files as Serf does") {
-    const Settings s = settings_of(imported(
+    const DaemonConfig s = config_of(imported(
         {R"({"node_name": "a", "tags": {"x": "1", "y": "1"}, "retry_join": ["h1"], "profile": "wan"})",
          R"({"Node_Name": "b", "tags": {"y": "2"}, "retry_join": ["h2"], "profile": ""})"}));
     CHECK(s.agent.node.swim.name == "b");
@@ -154,22 +154,21 @@ TEST_CASE("import_serf: merges several files as Serf does") {
 }
 
 TEST_CASE("import_serf: the role key overrides the role tag") {
-    CHECK(settings_of(imported({R"({"role": "db", "tags": {"role": "web"}})"})).agent.node.tags ==
+    CHECK(config_of(imported({R"({"role": "db", "tags": {"role": "web"}})"})).agent.node.tags ==
           cluster::Tags{{"role", "db"}});
 }
 
 TEST_CASE("import_serf: imports the tags file if it is readable") {
-    CHECK(
-        settings_of(imported({R"({"tags_file": "/tags"})"}, R"({"zone": "z"})")).agent.node.tags ==
-        cluster::Tags{{"zone", "z"}});
+    CHECK(config_of(imported({R"({"tags_file": "/tags"})"}, R"({"zone": "z"})")).agent.node.tags ==
+          cluster::Tags{{"zone", "z"}});
     const ImportResult made = imported({R"({"tags_file": "/other"})"});
-    settings_of(made);
+    config_of(made);
     CHECK(has_note(made, "tags_file: cannot read /other; its tags were not imported"));
 }
 
 TEST_CASE("import_serf: notes the defaults that differ from Serf's") {
     const ImportResult made = imported({"{}"});
-    settings_of(made);
+    config_of(made);
     CHECK(has_note(made, "rpc_addr: by default, Serf serves RPC on 127.0.0.1:7373"));
     CHECK(has_note(made, "leave_on_terminate: by default, musterd leaves the cluster on SIGTERM"));
     CHECK_FALSE(has_note(imported({R"({"leave_on_terminate": true})"}), "leave_on_terminate"));
@@ -178,23 +177,23 @@ TEST_CASE("import_serf: notes the defaults that differ from Serf's") {
                    "leave_on_terminate: Serf still leaves the cluster on SIGINT"));
     CHECK(has_note(imported({R"({"event_handlers": ["x"]})"}), "event_handlers: musterd.service"));
     // A token without an address implies Serf's default address.
-    CHECK(settings_of(imported({R"({"rpc_auth": "t"})"})).agent.api.rpc->to_string() ==
+    CHECK(config_of(imported({R"({"rpc_auth": "t"})"})).agent.api.rpc->to_string() ==
           "127.0.0.1:7373");
 }
 
 TEST_CASE("import_serf: preserves the choice not to leave on shutdown") {
     const ImportResult made =
         imported({R"({"leave_on_terminate": false, "skip_leave_on_interrupt": true})"});
-    CHECK_FALSE(settings_of(made).service.leave_on_shutdown);
+    CHECK_FALSE(config_of(made).service.leave_on_shutdown);
     CHECK_FALSE(has_note(made, "leave_on_terminate"));
     CHECK_FALSE(has_note(made, "skip_leave_on_interrupt"));
     // As in Serf, false in a later file does not override true.
-    CHECK(settings_of(
-              imported({R"({"leave_on_terminate": true})", R"({"leave_on_terminate": false})"}))
-              .service.leave_on_shutdown);
-    CHECK(settings_of(
-              imported({R"({"leave_on_terminate": false})", R"({"leave_on_terminate": true})"}))
-              .service.leave_on_shutdown);
+    CHECK(
+        config_of(imported({R"({"leave_on_terminate": true})", R"({"leave_on_terminate": false})"}))
+            .service.leave_on_shutdown);
+    CHECK(
+        config_of(imported({R"({"leave_on_terminate": false})", R"({"leave_on_terminate": true})"}))
+            .service.leave_on_shutdown);
 }
 
 TEST_CASE("import_serf: rejects files that Serf rejects") {
@@ -232,7 +231,7 @@ TEST_CASE("import_serf: rejects files that Serf rejects") {
 }
 
 TEST_CASE("import_serf: flags override the files, wherever they are on the command line") {
-    const Settings s = settings_of(imported_from(
+    const DaemonConfig s = config_of(imported_from(
         {{"first.json"},
          {"/usr/bin/serf", "agent", "-node=flag", "--join", "h3", "-tag", "y=flag=1",
           "-config-dir=/etc/serf", "-profile=lan", "-profile=", "-rejoin", "-syslog=false",
@@ -253,7 +252,7 @@ TEST_CASE("import_serf: flags override the files, wherever they are on the comma
 
 TEST_CASE("import_serf: the command line ends at the first word that is not a flag") {
     const ImportResult made = imported_flags({"-rejoin", "true", "-node=ignored"});
-    CHECK(settings_of(made).agent.node.swim.name == "host");
+    CHECK(config_of(made).agent.node.swim.name == "host");
     CHECK(has_note(made, "command line: Serf stops at the first word that is not a flag"));
     // Words before the first flag are files.
     CHECK(imported_flags({"a.json"}).errors == Words{"cannot read a.json"});
@@ -294,7 +293,7 @@ TEST_CASE("import_serf: addresses keep their meaning and never become wider") {
 }
 
 TEST_CASE("import_serf: unusual JSON that Serf accepts is read as Serf reads it") {
-    const Settings s = settings_of(
+    const DaemonConfig s = config_of(
         imported({"null", R"({"node_name": "a", "tags": null, "retry_join": null} trailing text)",
                   R"({"node_name": null, "query_size_limit": 2e3, "retry_interval": "10ms",
              "broadcast_timeout": "-1s", "reconnect_timeout": "+1.000000000h500\u00b5s",
@@ -322,12 +321,12 @@ TEST_CASE("import_serf: a value that only Serf accepts gives a note and a valid 
         {R"("tombstone_timeout": "-1s")", "tombstone_timeout: not imported"},
     }));
     const ImportResult made = imported({"{" + json + "}"});
-    settings_of(made);
+    config_of(made);
     CHECK(has_note(made, note));
 }
 
 TEST_CASE("import_serf: tags may be named like options") {
-    const Settings s = settings_of(imported_flags({"-tag=expect=3", "-tag=a.b=\"", "-rejoin"}));
+    const DaemonConfig s = config_of(imported_flags({"-tag=expect=3", "-tag=a.b=\"", "-rejoin"}));
     CHECK(s.agent.node.tags == cluster::Tags{{"a.b", "\""}, {"expect", "3"}});
     CHECK(s.election().expect == 0);
 }
@@ -377,6 +376,6 @@ TEST_CASE("import_serf: allows unencrypted gossip only if Serf has no key, and s
                                                 {"-encrypt=" + key, false},
                                                 {"-keyring-file=/k", false}}));
     const ImportResult made = imported_flags({flag, "-tag=role=web"});
-    CHECK(settings_of(made).allow_unencrypted == is_open);
+    CHECK(config_of(made).allow_unencrypted == is_open);
     CHECK(has_note(made, "encrypt_key: Serf has no key") == is_open);
 }

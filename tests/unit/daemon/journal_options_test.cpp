@@ -25,15 +25,15 @@ LoadedConfig load_with(const std::string& file) {
 TEST_CASE("load: journal retention defaults to 30 days and 64 MiB") {
     const LoadedConfig loaded = load_with("");
     REQUIRE(loaded.errors.empty());
-    CHECK(loaded.settings.agent.retention.keep == Duration(720h));
-    CHECK(loaded.settings.agent.retention.max_size == 67108864);
+    CHECK(loaded.config.agent.retention.keep == Duration(720h));
+    CHECK(loaded.config.agent.retention.max_size == 67108864);
 }
 
 TEST_CASE("load: reads the journal's age and size limits") {
     const LoadedConfig loaded = load_with("[journal]\nkeep = \"7d\"\nmax_size = 5000000000\n");
     REQUIRE(loaded.errors.empty());
-    CHECK(loaded.settings.agent.retention.keep == Duration(168h));
-    CHECK(loaded.settings.agent.retention.max_size == 5'000'000'000);
+    CHECK(loaded.config.agent.retention.keep == Duration(168h));
+    CHECK(loaded.config.agent.retention.max_size == 5'000'000'000);
 }
 
 TEST_CASE("load: rejects invalid journal limits with their location") {

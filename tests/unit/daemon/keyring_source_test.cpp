@@ -45,117 +45,117 @@ struct Files {
     }
 };
 
-Settings kept_in(const std::string& data_dir) {
-    Settings settings;
-    settings.agent.data_dir = data_dir;
-    return settings;
+DaemonConfig kept_in(const std::string& data_dir) {
+    DaemonConfig config;
+    config.agent.data_dir = data_dir;
+    return config;
 }
 
 }  // namespace
 
 TEST_CASE("find_keys: finds no keys without a file or credential") {
     const Files none{{}, nullptr};
-    Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, none.environment()));
-    CHECK(settings.agent.keyring.empty());
-    CHECK(settings.agent.keyring_file.empty());
-    CHECK_FALSE(settings.seeds_keyring);
+    DaemonConfig config = kept_in("/state");
+    CHECK(find_keys(config, none.environment()));
+    CHECK(config.agent.keyring.empty());
+    CHECK(config.agent.keyring_file.empty());
+    CHECK_FALSE(config.seeds_keyring);
 }
 
 TEST_CASE("find_keys: uses the stored keyring, with no warning if the credential matches") {
     const Files files{{{"/state/keyring", "ab"}, {"/given/keyring", "b"}},
                       GENERATE(static_cast<const char*>(nullptr), "/given", "/empty")};
-    Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring == ring_of("ab"));
-    CHECK(settings.agent.keyring_file == "/state/keyring");
-    CHECK_FALSE(settings.seeds_keyring);
-    CHECK(settings.notes.empty());
+    DaemonConfig config = kept_in("/state");
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring == ring_of("ab"));
+    CHECK(config.agent.keyring_file == "/state/keyring");
+    CHECK_FALSE(config.seeds_keyring);
+    CHECK(config.notes.empty());
 }
 
 TEST_CASE("find_keys: a credential seeds the keyring at the first start") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
-    Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring == ring_of("a"));
-    CHECK(settings.agent.keyring_file == "/state/keyring");
-    CHECK(settings.seeds_keyring);
-    CHECK(settings.notes.empty());
+    DaemonConfig config = kept_in("/state");
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring == ring_of("a"));
+    CHECK(config.agent.keyring_file == "/state/keyring");
+    CHECK(config.seeds_keyring);
+    CHECK(config.notes.empty());
 }
 
 TEST_CASE("find_keys: seeds a configured keyring file that is missing") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
-    Settings settings = kept_in("/state");
-    settings.agent.keyring_file = "/elsewhere/keys";
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring_file == "/elsewhere/keys");
-    CHECK(settings.seeds_keyring);
+    DaemonConfig config = kept_in("/state");
+    config.agent.keyring_file = "/elsewhere/keys";
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring_file == "/elsewhere/keys");
+    CHECK(config.seeds_keyring);
 }
 
 TEST_CASE("find_keys: an ephemeral agent always uses the credential") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
-    Settings settings = kept_in("");
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring == ring_of("a"));
-    CHECK(settings.agent.keyring_file.empty());
-    CHECK_FALSE(settings.seeds_keyring);
+    DaemonConfig config = kept_in("");
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring == ring_of("a"));
+    CHECK(config.agent.keyring_file.empty());
+    CHECK_FALSE(config.seeds_keyring);
 }
 
 TEST_CASE("find_keys: warns about and ignores a credential key that was rotated out") {
     const Files files{{{"/state/keyring", "cd"}, {"/given/keyring", "abc"}}, "/given"};
-    Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring == ring_of("cd"));
-    CHECK_FALSE(settings.seeds_keyring);
-    REQUIRE(settings.notes.size() == 1);
-    CHECK_THAT(settings.notes[0],
+    DaemonConfig config = kept_in("/state");
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring == ring_of("cd"));
+    CHECK_FALSE(config.seeds_keyring);
+    REQUIRE(config.notes.size() == 1);
+    CHECK_THAT(config.notes[0],
                Contains("the systemd credential has 2 keys missing from /state/keyring"));
-    CHECK_THAT(settings.notes[0], !Contains(key('a').base64()));
+    CHECK_THAT(config.notes[0], !Contains(key('a').base64()));
 }
 
 TEST_CASE("find_keys: an unreadable credential is an error only if it is needed") {
     const Files needed{{{"/given/keyring", "!"}}, "/given"};
-    Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, needed.environment()));
+    DaemonConfig config = kept_in("/state");
+    CHECK_FALSE(find_keys(config, needed.environment()));
     const Files beside{{{"/state/keyring", "a"}, {"/given/keyring", "!"}}, "/given"};
-    settings = kept_in("/state");
-    CHECK(find_keys(settings, beside.environment()));
-    CHECK(settings.agent.keyring == ring_of("a"));
-    REQUIRE(settings.notes.size() == 1);
-    CHECK_THAT(settings.notes[0], Contains("the systemd credential is ignored"));
+    config = kept_in("/state");
+    CHECK(find_keys(config, beside.environment()));
+    CHECK(config.agent.keyring == ring_of("a"));
+    REQUIRE(config.notes.size() == 1);
+    CHECK_THAT(config.notes[0], Contains("the systemd credential is ignored"));
 }
 
 TEST_CASE("find_keys: an unreadable keyring is an error even with a credential") {
     const Files files{{{"/state/keyring", "!"}, {"/given/keyring", "a"}},
                       GENERATE(static_cast<const char*>(nullptr), "/given")};
-    Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring.empty());
+    DaemonConfig config = kept_in("/state");
+    CHECK_FALSE(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring.empty());
 }
 
 TEST_CASE("find_keys: a configured key overrides the keyring and the credential") {
     const Files files{{{"/state/keyring", "b"}, {"/given/keyring", "c"}}, "/given"};
-    Settings settings = kept_in("/state");
-    settings.agent.keyring = ring_of("a");
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring == ring_of("a"));
-    CHECK(settings.agent.keyring_file == "/state/keyring-3ba3f5f4");
-    CHECK_FALSE(settings.seeds_keyring);
-    REQUIRE(settings.notes.size() == 1);
-    CHECK_THAT(settings.notes[0], Contains("encrypt_key"));
+    DaemonConfig config = kept_in("/state");
+    config.agent.keyring = ring_of("a");
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring == ring_of("a"));
+    CHECK(config.agent.keyring_file == "/state/keyring-3ba3f5f4");
+    CHECK_FALSE(config.seeds_keyring);
+    REQUIRE(config.notes.size() == 1);
+    CHECK_THAT(config.notes[0], Contains("encrypt_key"));
 }
 
 TEST_CASE("find_keys: rotated keys replace only the encrypt_key that they were rotated from") {
     Files files{{{"/state/keyring-3ba3f5f4", "bc"}}, nullptr};
-    Settings same = kept_in("/state");
+    DaemonConfig same = kept_in("/state");
     same.agent.keyring = ring_of("a");
-    Settings damaged = same;
+    DaemonConfig damaged = same;
     CHECK(find_keys(same, files.environment()));
     CHECK(same.agent.keyring == ring_of("bc"));
     REQUIRE(same.notes.size() == 1);
     CHECK_THAT(same.notes[0], Contains("encrypt_key has been rotated"));
 
-    Settings changed = kept_in("/state");
+    DaemonConfig changed = kept_in("/state");
     changed.agent.keyring = ring_of("d");
     CHECK(find_keys(changed, files.environment()));
     CHECK(changed.agent.keyring == ring_of("d"));
@@ -168,14 +168,14 @@ TEST_CASE("find_keys: rotated keys replace only the encrypt_key that they were r
 
 TEST_CASE("find_keys: a directory that had keys starts without them only if that is allowed") {
     const Files files{{{"/state/encrypted", ""}}, nullptr};
-    Settings settings = kept_in("/state");
-    const Result<void> result = find_keys(settings, files.environment());
+    DaemonConfig config = kept_in("/state");
+    const Result<void> result = find_keys(config, files.environment());
     REQUIRE(!result);
     CHECK_THAT(result.error().text,
                Contains("/state/keyring is missing") && Contains("allow_unencrypted"));
-    settings.allow_unencrypted = true;
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.agent.keyring.empty());
+    config.allow_unencrypted = true;
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.agent.keyring.empty());
 }
 
 TEST_CASE("find_keys: seeding the keyring of a directory that had keys counts as a loss") {
@@ -183,10 +183,10 @@ TEST_CASE("find_keys: seeding the keyring of a directory that had keys counts as
     const bool had_keys = GENERATE(false, true);
     if (had_keys)
         files.files["/state/encrypted"] = "";
-    Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, files.environment()));
-    CHECK(settings.seeds_keyring);
-    CHECK(settings.agent.keyring_was_lost == had_keys);
+    DaemonConfig config = kept_in("/state");
+    CHECK(find_keys(config, files.environment()));
+    CHECK(config.seeds_keyring);
+    CHECK(config.agent.keyring_was_lost == had_keys);
 }
 
 TEST_CASE("credential_path: takes the unit's copy of each file that systemd did not pass") {

@@ -49,12 +49,12 @@ struct World {
         return muster::load(arguments, environment);
     }
 
-    Settings settings(std::vector<std::string> arguments = {}) const {
+    DaemonConfig config(std::vector<std::string> arguments = {}) const {
         const LoadedConfig loaded = load(std::move(arguments));
         for (const std::string& error : loaded.errors)
             UNSCOPED_INFO(error);
         REQUIRE(loaded.errors.empty());
-        return loaded.settings;
+        return loaded.config;
     }
 
     // Returns all errors, one per line.
@@ -75,7 +75,7 @@ World with_file(std::string file) {
 }  // namespace
 
 TEST_CASE("load: an empty configuration gives the defaults") {
-    const Settings s = World{}.settings();
+    const DaemonConfig s = World{}.config();
     CHECK(s.agent.node.swim.name == "host");
     CHECK(s.agent.bind == Endpoint().with_port(7946));
     CHECK_FALSE(s.agent.advertise);
@@ -93,43 +93,43 @@ TEST_CASE("load: an empty configuration gives the defaults") {
 TEST_CASE("load: untested_ports is one port or a list, with or without quotes") {
     World world;
     world.file = std::string("untested_ports = ") + GENERATE("53", "[53]", R"("53")", R"(["53"])");
-    CHECK(world.settings().agent.routing.untested_ports == std::vector<std::uint16_t>{53});
+    CHECK(world.config().agent.routing.untested_ports == std::vector<std::uint16_t>{53});
 }
 
 TEST_CASE("load: only root and systemd services have a default data directory") {
     World world;
     world.is_root = GENERATE(true, false);
-    CHECK(world.settings().agent.data_dir == (world.is_root ? "/var/lib/muster" : ""));
-    CHECK(world.settings({"--data-dir", "/d"}).agent.data_dir == "/d");
+    CHECK(world.config().agent.data_dir == (world.is_root ? "/var/lib/muster" : ""));
+    CHECK(world.config({"--data-dir", "/d"}).agent.data_dir == "/d");
     // A service uses systemd's state directory, regardless of its user.
     world.variables["STATE_DIRECTORY"] = "/var/lib/service:/var/lib/other";
-    CHECK(world.settings().agent.data_dir == "/var/lib/service");
-    CHECK(world.settings({"--data-dir", "/d"}).agent.data_dir == "/d");
+    CHECK(world.config().agent.data_dir == "/var/lib/service");
+    CHECK(world.config({"--data-dir", "/d"}).agent.data_dir == "/d");
     world.variables.erase("STATE_DIRECTORY");
-    CHECK(world.settings({"--ephemeral"}).agent.data_dir.empty());
-    CHECK(world.settings({"--ephemeral"}).ephemeral);
-    CHECK(world.settings().ephemeral == !world.is_root);
+    CHECK(world.config({"--ephemeral"}).agent.data_dir.empty());
+    CHECK(world.config({"--ephemeral"}).ephemeral);
+    CHECK(world.config().ephemeral == !world.is_root);
     // A rehearsal stores nothing, and its report does not depend on the user.
-    CHECK_FALSE(world.settings({"rehearse"}).ephemeral);
-    CHECK(world.settings({"rehearse", "--ephemeral"}).ephemeral);
+    CHECK_FALSE(world.config({"rehearse"}).ephemeral);
+    CHECK(world.config({"rehearse", "--ephemeral"}).ephemeral);
 }
 
 TEST_CASE("load: the default socket path depends on the user") {
     World world;
     world.variables["XDG_RUNTIME_DIR"] = "/run/user/7";
-    CHECK(world.settings().agent.api.path == "/run/user/7/muster.sock");
+    CHECK(world.config().agent.api.path == "/run/user/7/muster.sock");
     world.is_root = true;
-    CHECK(world.settings().agent.api.path == "/run/muster/muster.sock");
+    CHECK(world.config().agent.api.path == "/run/muster/muster.sock");
     world.variables["MUSTER_API"] = "/x/a.sock";
-    CHECK(world.settings().agent.api.path == "/x/a.sock");
-    CHECK(world.settings({"--api", "/y/b.sock"}).agent.api.path == "/y/b.sock");
+    CHECK(world.config().agent.api.path == "/x/a.sock");
+    CHECK(world.config({"--api", "/y/b.sock"}).agent.api.path == "/y/b.sock");
 }
 
 TEST_CASE("load: flags override variables, which override the file") {
     World world = with_file("node = \"of-file\"\nlog_level = \"warn\"\nlabel = \"of-file\"\n");
     world.variables["MUSTER_NODE"] = "of-variable";
     world.variables["MUSTER_LABEL"] = "of-variable";
-    const Settings s = world.settings({"--node", "of-flag"});
+    const DaemonConfig s = world.config({"--node", "of-flag"});
     CHECK(s.agent.node.swim.name == "of-flag");
     CHECK(s.agent.label == "of-variable");
     CHECK(s.log.level == LogLevel::Warn);
@@ -138,15 +138,15 @@ TEST_CASE("load: flags override variables, which override the file") {
 TEST_CASE("load: lists are replaced, and tags are merged by key") {
     World world = with_file(
         "join = [\"a\", \"b\"]\n[tags]\nrole = \"web\"\nzone = \"1\"\n\"with.dot\" = \"x=y\"\n");
-    CHECK(world.settings().agent.seeds == std::vector<std::string>{"a", "b"});
-    CHECK(world.settings().agent.node.tags ==
+    CHECK(world.config().agent.seeds == std::vector<std::string>{"a", "b"});
+    CHECK(world.config().agent.node.tags ==
           cluster::Tags{{"role", "web"}, {"with.dot", "x=y"}, {"zone", "1"}});
     world.variables["MUSTER_JOIN"] = "c,d";
     world.variables["MUSTER_TAG"] = "zone=2";
-    CHECK(world.settings().agent.seeds == std::vector<std::string>{"c", "d"});
-    CHECK(world.settings().agent.node.tags["zone"] == "2");
-    const Settings s =
-        world.settings({"--join", "e", "--join=f:1", "--tag", "zone=3", "--tag=a=b=c"});
+    CHECK(world.config().agent.seeds == std::vector<std::string>{"c", "d"});
+    CHECK(world.config().agent.node.tags["zone"] == "2");
+    const DaemonConfig s =
+        world.config({"--join", "e", "--join=f:1", "--tag", "zone=3", "--tag=a=b=c"});
     CHECK(s.agent.seeds == std::vector<std::string>{"e", "f:1"});
     CHECK(s.agent.node.tags ==
           cluster::Tags{{"a", "b=c"}, {"role", "web"}, {"with.dot", "x=y"}, {"zone", "3"}});
@@ -155,16 +155,16 @@ TEST_CASE("load: lists are replaced, and tags are merged by key") {
 TEST_CASE("load: accepts tags as a table under either name, or as a list") {
     const std::string text = GENERATE(as<std::string>{}, "[tag]\nk = \"v\"", "[tags]\nk = \"v\"",
                                       "tag = { k = \"v\" }", "tag = [\"k=v\"]");
-    CHECK(with_file(text).settings().agent.node.tags == cluster::Tags{{"k", "v"}});
-    CHECK(with_file("[tag]\nnode = \"a\"\n").settings().agent.node.tags ==
+    CHECK(with_file(text).config().agent.node.tags == cluster::Tags{{"k", "v"}});
+    CHECK(with_file("[tag]\nnode = \"a\"\n").config().agent.node.tags ==
           cluster::Tags{{"node", "a"}});
-    CHECK(with_file("tag = { voter = \"b\" }\n").settings().agent.node.tags ==
+    CHECK(with_file("tag = { voter = \"b\" }\n").config().agent.node.tags ==
           cluster::Tags{{"voter", "b"}});
 }
 
 TEST_CASE("load: explicit options override the profile, whatever their source") {
     World world = with_file("[swim]\nprobe_timeout = \"700ms\"\n");
-    const Settings s = world.settings({"--profile=wan"});
+    const DaemonConfig s = world.config({"--profile=wan"});
     CHECK(s.agent.node.swim.probe_timeout == 700ms);
     CHECK(s.agent.node.swim.probe_interval == 5s);
     CHECK(s.agent.node.swim.suspicion_mult == 6);
@@ -177,7 +177,7 @@ TEST_CASE("load: tunables can be set by key or by variable") {
     world.variables["MUSTER_SWIM_GOSSIP_NODES"] = "9";
     world.variables["MUSTER_SWIM_ACCUSE_FIRST"] = "false";
     world.variables["MUSTER_CLUSTER_RETRY_MAX"] = "5m";
-    const Settings s = world.settings();
+    const DaemonConfig s = world.config();
     CHECK(s.agent.node.swim.indirect_checks == 7);
     CHECK_FALSE(s.agent.node.swim.compression);
     CHECK(s.agent.node.swim.push_pull_interval == 90s);
@@ -289,7 +289,7 @@ TEST_CASE("load: a conflict is reported at the option that was set") {
 TEST_CASE("load: rejects values over the wire limits and reports their size") {
     CHECK(World{}.errors({"--label", std::string(256, 'x')}) ==
           "--label: must be at most 255 bytes, got 256");
-    CHECK(World{}.settings({"--label", std::string(255, 'x')}).agent.label.size() == 255);
+    CHECK(World{}.config({"--label", std::string(255, 'x')}).agent.label.size() == 255);
     CHECK(World{}.errors({"--node", std::string(256, 'x')}) ==
           "--node: must be at most 255 bytes, got 256");
     CHECK(World{}.errors({"--api", "/" + std::string(107, 'x')}) ==
@@ -429,10 +429,10 @@ basic = """\
 literal = ''''é\
 """'''''
 )");
-    CHECK(world.settings().agent.node.tags == cluster::Tags{{"ä", "\\ö\"😀"},
-                                                            {"ü\\", "C:\\ß\""},
-                                                            {"basic", "あ\"\""},
-                                                            {"literal", "'é\\\n\"\"\"''"}});
+    CHECK(world.config().agent.node.tags == cluster::Tags{{"ä", "\\ö\"😀"},
+                                                          {"ü\\", "C:\\ß\""},
+                                                          {"basic", "あ\"\""},
+                                                          {"literal", "'é\\\n\"\"\"''"}});
     for (const std::string line : {"ä = 1", "node = “a”", "node = 1ä", "node = 1'ä'", "node = 'ä",
                                    "node = \"\\ä\"", "[ä]", "[/"}) {
         CAPTURE(line);
@@ -459,7 +459,7 @@ TEST_CASE("load: names a no-break space only if it causes the error") {
 
 TEST_CASE("load: a line-ending backslash also trims non-ASCII spaces") {
     const World world = with_file("[tag]\na = \"\"\"x\\\r\n\u00a0 \u3000y\u00a0z\"\"\"");
-    CHECK(world.settings().agent.node.tags == cluster::Tags{{"a", "xy\u00a0z"}});
+    CHECK(world.config().agent.node.tags == cluster::Tags{{"a", "xy\u00a0z"}});
 }
 
 TEST_CASE("load: input that violates an assertion of toml++ is an ordinary error") {
@@ -471,7 +471,7 @@ TEST_CASE("load: MUSTER_CONFIG selects the file") {
     World world;
     world.file = "node = \"of-file\"";
     world.variables["MUSTER_CONFIG"] = "m.toml";
-    CHECK(world.settings().agent.node.swim.name == "of-file");
+    CHECK(world.config().agent.node.swim.name == "of-file");
 }
 
 TEST_CASE("load: an error in a variable names the variable") {
@@ -486,7 +486,7 @@ TEST_CASE("load: an error in a variable names the variable") {
                        "MUSTER_SWIM_GOSSIP_NODES: must be an integer from 1 to 64, got 'many'"));
     // A key's alias also works as a variable.
     world.variables = {{"MUSTER_TAGS", "a=1,b=2"}};
-    CHECK(world.settings().agent.node.tags == cluster::Tags{{"a", "1"}, {"b", "2"}});
+    CHECK(world.config().agent.node.tags == cluster::Tags{{"a", "1"}, {"b", "2"}});
     // An empty variable counts as unset.
     world.variables = {{"MUSTER_BIND", ""}};
     CHECK(world.errors().empty());
@@ -518,8 +518,8 @@ TEST_CASE("load: warns about a misspelt variable, but not about those of Kuberne
 }
 
 TEST_CASE("load: discover is off by default, and warns unless gossip has a key") {
-    CHECK(World{}.settings().agent.discover.empty());
-    CHECK(with_file("discover = ''").settings().agent.discover.empty());
+    CHECK(World{}.config().agent.discover.empty());
+    CHECK(with_file("discover = ''").config().agent.discover.empty());
     CHECK_THAT(World{}.load({"--discover=prod"}).warnings.at(0), Catch::Contains("has no key"));
     CHECK(with_file("discover = 'prod'\nencrypt_key = 'AAECAwQFBgcICQoLDA0ODw=='")
               .load()
@@ -599,10 +599,10 @@ TEST_CASE("load: rejects a flag without its value") {
 
 TEST_CASE("load: source precedence decides between data_dir and ephemeral") {
     World world = with_file("data_dir = \"/d\"\n");
-    CHECK(world.settings({"--ephemeral"}).agent.data_dir.empty());
+    CHECK(world.config({"--ephemeral"}).agent.data_dir.empty());
     world.file = "ephemeral = true\n";
-    CHECK(world.settings({"--data-dir=/e"}).agent.data_dir == "/e");
-    CHECK_FALSE(world.settings({"--data-dir=/e"}).ephemeral);
+    CHECK(world.config({"--data-dir=/e"}).agent.data_dir == "/e");
+    CHECK_FALSE(world.config({"--data-dir=/e"}).ephemeral);
 }
 
 TEST_CASE("load: the command line selects the action") {
@@ -622,27 +622,27 @@ TEST_CASE("load: the command line selects the action") {
 TEST_CASE("load: reads a keyring or a single key under any alias") {
     World world;
     world.keyrings["/k"] = test::ring_of("ab");
-    CHECK(world.settings().agent.keyring.empty());
+    CHECK(world.config().agent.keyring.empty());
     for (const char* key : {"keyring", "keyring_file"}) {
         world.file = std::string(key) + " = '/k'";
-        CHECK(test::order(world.settings().agent.keyring) == "ab");
-        CHECK(world.settings().agent.keyring_file == "/k");
+        CHECK(test::order(world.config().agent.keyring) == "ab");
+        CHECK(world.config().agent.keyring_file == "/k");
     }
     world.file.clear();
-    CHECK(test::order(world.settings({"--keyring", "/k"}).agent.keyring) == "ab");
+    CHECK(test::order(world.config({"--keyring", "/k"}).agent.keyring) == "ab");
     world.variables["MUSTER_KEYRING"] = "/k";
-    CHECK(test::order(world.settings().agent.keyring) == "ab");
+    CHECK(test::order(world.config().agent.keyring) == "ab");
 
     const World single = with_file("encrypt_key = 'YmJiYmJiYmJiYmJiYmJiYg=='");
-    CHECK(test::order(single.settings().agent.keyring) == "b");
-    CHECK(single.settings().agent.keyring_file.empty());
+    CHECK(test::order(single.config().agent.keyring) == "b");
+    CHECK(single.config().agent.keyring_file.empty());
 }
 
 TEST_CASE("load: verify_incoming and verify_outgoing are on unless disabled") {
-    CHECK(World{}.settings().agent.verify.incoming);
-    CHECK(World{}.settings().agent.verify.outgoing);
-    const Settings s =
-        with_file("[swim]\nverify_incoming = false\nverify_outgoing = false").settings();
+    CHECK(World{}.config().agent.verify.incoming);
+    CHECK(World{}.config().agent.verify.outgoing);
+    const DaemonConfig s =
+        with_file("[swim]\nverify_incoming = false\nverify_outgoing = false").config();
     CHECK_FALSE(s.agent.verify.incoming);
     CHECK_FALSE(s.agent.verify.outgoing);
 }
@@ -668,23 +668,23 @@ TEST_CASE("load: a number or boolean is a tag value exactly as it is written") {
     const World world = with_file(
         "\xef\xbb\xbftag = { a = 1.10, \"\xc3\xbc\" = 0x1F, c = true, d = -1_000}\r\nlabel = 2026 "
         "# x\r\n");
-    CHECK(world.settings().agent.node.tags ==
+    CHECK(world.config().agent.node.tags ==
           cluster::Tags{{"a", "1.10"}, {"\xc3\xbc", "0x1F"}, {"c", "true"}, {"d", "-1_000"}});
-    CHECK(world.settings().agent.label == "2026");
+    CHECK(world.config().agent.label == "2026");
 }
 
 TEST_CASE("load: the file, variables and flags accept the same ordinary forms") {
-    const auto check = [](const Settings& settings) {
-        CHECK(settings.agent.seeds == std::vector<std::string>{"a", "b"});
-        CHECK(settings.agent.node.tags == cluster::Tags{{"role", "web"}, {"zone", "1"}});
-        CHECK(settings.profile == swim::Profile::Wan);
-        CHECK(settings.log.level == LogLevel::Warn);
-        CHECK(settings.log.format == LogFormat::Json);
-        CHECK_FALSE(settings.election().candidate);
+    const auto check = [](const DaemonConfig& config) {
+        CHECK(config.agent.seeds == std::vector<std::string>{"a", "b"});
+        CHECK(config.agent.node.tags == cluster::Tags{{"role", "web"}, {"zone", "1"}});
+        CHECK(config.profile == swim::Profile::Wan);
+        CHECK(config.log.level == LogLevel::Warn);
+        CHECK(config.log.format == LogFormat::Json);
+        CHECK_FALSE(config.election().candidate);
     };
     check(with_file("join = 'a, b'\ntag = 'role=web, zone = 1'\nprofile = 'WAN'\n"
                     "log_level = 'Warning'\nlog_format = ' JSON'\nvoter = 'no'\n")
-              .settings());
+              .config());
     World world;
     world.variables = {{"MUSTER_JOIN", "a, b,\r"},
                        {"MUSTER_TAG", "role=web, zone=1\r"},
@@ -693,16 +693,16 @@ TEST_CASE("load: the file, variables and flags accept the same ordinary forms") 
                        {"MUSTER_LOG_FORMAT", "json\n"},
                        {"MUSTER_VOTER", "0"},
                        {"MUSTER_BIND", "\r"}};
-    check(world.settings());
-    check(World{}.settings({"--join=a, b", "--tag=role = web", "--tag=zone=1\r", "--profile=WAN",
-                            "--log-level=WARN", "--log-format=Json", "--voter=off"}));
+    check(world.config());
+    check(World{}.config({"--join=a, b", "--tag=role = web", "--tag=zone=1\r", "--profile=WAN",
+                          "--log-level=WARN", "--log-format=Json", "--voter=off"}));
 }
 
 TEST_CASE("load: sizes have units, and zero needs none") {
-    const Settings settings =
-        with_file("[journal]\nmax_size = '64MB'\n[swim]\npush_pull_interval = 0\n").settings();
-    CHECK(settings.agent.retention.max_size == 64U << 20U);
-    CHECK(settings.agent.node.swim.push_pull_interval == 0s);
+    const DaemonConfig config =
+        with_file("[journal]\nmax_size = '64MB'\n[swim]\npush_pull_interval = 0\n").config();
+    CHECK(config.agent.retention.max_size == 64U << 20U);
+    CHECK(config.agent.node.swim.push_pull_interval == 0s);
 }
 
 TEST_CASE("load: a blank key or keyring is an error, and does not turn encryption off") {
@@ -719,22 +719,22 @@ TEST_CASE("load: a blank key or keyring is an error, and does not turn encryptio
 
 TEST_CASE("load: a switch flag takes a value") {
     CHECK_FALSE(
-        with_file("ephemeral = true").settings({"--ephemeral=false", "--data-dir=/d"}).ephemeral);
-    CHECK(World{}.settings({"--voter=yes", "--data-dir=/d"}).election().candidate);
+        with_file("ephemeral = true").config({"--ephemeral=false", "--data-dir=/d"}).ephemeral);
+    CHECK(World{}.config({"--voter=yes", "--data-dir=/d"}).election().candidate);
     CHECK(World{}.errors({"--voter=maybe"}) == "--voter: must be true or false, got 'maybe'");
 }
 
 TEST_CASE("load: a doubtful value keeps its meaning and gets a warning") {
     const LoadedConfig tag = World{}.load({"--tag", "role=web,zone=a"});
-    CHECK(tag.settings.agent.node.tags == cluster::Tags{{"role", "web,zone=a"}});
+    CHECK(tag.config.agent.node.tags == cluster::Tags{{"role", "web,zone=a"}});
     CHECK_THAT(tag.warnings.at(0), Catch::StartsWith("--tag: 'role=web,zone=a' is the single tag"));
     const LoadedConfig label = with_file("[tag]\nlabel = 'prod'\n").load();
-    CHECK(label.settings.agent.node.tags == cluster::Tags{{"label", "prod"}});
+    CHECK(label.config.agent.node.tags == cluster::Tags{{"label", "prod"}});
     CHECK_THAT(label.warnings.at(0), Catch::StartsWith("m.toml:2: this sets a tag"));
     CHECK(with_file("[tag]\ninterface = 'eth0'\n").errors().empty());
     CHECK(with_file("tag = { label = 'prod', dn = 'a,b=c' }").load().warnings.empty());
     const LoadedConfig node = World{}.load({"--node", "n1\r"});
-    CHECK(node.settings.agent.node.swim.name == "n1\r");
+    CHECK(node.config.agent.node.swim.name == "n1\r");
     CHECK_THAT(node.warnings.at(0), Catch::Contains("white space"));
     CHECK_THAT(World{}.load({"--ephemeral=false"}).warnings.at(0), Catch::Contains("--data-dir"));
     CHECK_THAT(World{}.load({"rehearse", "--nodes=010"}).warnings.at(0), Catch::Contains("octal"));

@@ -47,8 +47,8 @@ struct KeyedHost {
 
     // Returns an empty string if the agent starts.
     std::string refusal(const std::vector<std::string>& arguments = {}) const {
-        Settings settings = load(arguments).settings;
-        const Result<void> result = refuse_open_gossip(settings, environment());
+        DaemonConfig config = load(arguments).config;
+        const Result<void> result = refuse_open_gossip(config, environment());
         return result ? "" : result.error().text;
     }
 
@@ -89,12 +89,12 @@ TEST_CASE("open gossip: an agent on loopback needs no key, and stays there") {
     CHECK_FALSE(host.refusal({"--advertise=127.0.0.1"}).empty());
 
     const bool has_key = GENERATE(false, true);
-    Settings settings = host.load({"--bind=127.0.0.1"}).settings;
+    DaemonConfig config = host.load({"--bind=127.0.0.1"}).config;
     if (has_key)
-        settings.agent.keyring = *swim::read_keyring(host.key);
-    settings.agent.interface.emplace();
-    CHECK(refuse_open_gossip(settings, host.environment()));
-    CHECK(settings.agent.interface.has_value() == has_key);
+        config.agent.keyring = *swim::read_keyring(host.key);
+    config.agent.interface.emplace();
+    CHECK(refuse_open_gossip(config, host.environment()));
+    CHECK(config.agent.interface.has_value() == has_key);
 }
 
 TEST_CASE("open gossip: an agent on loopback needs a key to advertise another address") {

@@ -22,7 +22,7 @@ LoadedConfig load_provides(const std::string& file) {
 }  // namespace
 
 TEST_CASE("Provide tables: every key is read") {
-    const LoadedConfig config = load_provides(R"(
+    const LoadedConfig loaded = load_provides(R"(
 provide = [
   {name="web", port=80},
   {name="web", id="b", port=81, address="fd00::1", weight=0, check="http", path="/up?a=b"},
@@ -30,8 +30,8 @@ provide = [
   {name="job", port=83, check="ttl", ttl="1m", user="www-data"},
   {name="app", port=84, check="attached", user="1000"}]
 )");
-    CAPTURE(config.errors);
-    REQUIRE(config.errors.empty());
+    CAPTURE(loaded.errors);
+    REQUIRE(loaded.errors.empty());
     using enum services::CheckKind;
     const std::vector<services::Spec> expected{
         {.name = {"web"}, .port = 80, .checks = {{.id = "tcp"}}},
@@ -57,8 +57,8 @@ provide = [
          .port = 84,
          .checks = {{.id = "attached", .kind = Attached}},
          .uid = 1000}};
-    CHECK(config.settings.agent.services == expected);
-    CHECK(config.entries.back().key == "provide.app");
+    CHECK(loaded.config.agent.services == expected);
+    CHECK(loaded.entries.back().key == "provide.app");
 }
 
 TEST_CASE("Provide tables: an error names the file, the line and the key") {
@@ -108,23 +108,23 @@ TEST_CASE("Provide tables: an error names the file, the line and the key") {
         {web + "[tag]\na = '" + std::string(570, 'x') + "'",
          "tag: Encoded length of tags exceeds limit of 512 bytes by 105:"},
     }));
-    const LoadedConfig config = load_provides(file);
-    REQUIRE(config.errors.size() == 1);
-    CHECK_THAT(config.errors.front(), Contains(error));
+    const LoadedConfig loaded = load_provides(file);
+    REQUIRE(loaded.errors.size() == 1);
+    CHECK_THAT(loaded.errors.front(), Contains(error));
 }
 
 TEST_CASE("Provide tables: a file with far too many instances gets a bounded number of errors") {
     std::string file = GENERATE("", "extra_instances = true\n");
     for (int number = 0; number < 2000; ++number)
         file += "[[provide]]\nname = 'web" + std::to_string(number) + "'\nport = 80\n";
-    const LoadedConfig config = load_provides(file);
-    REQUIRE_FALSE(config.errors.empty());
-    CHECK(config.errors.size() <= 100);
-    CHECK_THAT(config.errors.front(), Contains("provide 'web"));
+    const LoadedConfig loaded = load_provides(file);
+    REQUIRE_FALSE(loaded.errors.empty());
+    CHECK(loaded.errors.size() <= 100);
+    CHECK_THAT(loaded.errors.front(), Contains("provide 'web"));
 }
 
 TEST_CASE("Provide tables: tags, meta and several checks are read") {
-    const LoadedConfig config = load_provides(R"(
+    const LoadedConfig loaded = load_provides(R"(
 [[provide]]
 name = "web"
 port = 80
@@ -135,8 +135,8 @@ check = "tcp"
 check_address = "Admin.test"
 check_port = 81
 )");
-    REQUIRE(config.errors.empty());
-    const services::Spec& spec = config.settings.agent.services.at(0);
+    REQUIRE(loaded.errors.empty());
+    const services::Spec& spec = loaded.config.agent.services.at(0);
     CHECK(spec.description == services::Description{{"b", "a=1,2"}, {{"version", "1.10"}}});
     CHECK(spec.checks == std::vector<services::CheckSpec>{
                              {.id = "tcp"}, {.id = "tcp-2", .host = "admin.test", .port = 81}});
@@ -158,8 +158,8 @@ TEST_CASE("Provide tables: only a default check of an untested port is half-open
         {R"(provide = [{name="a", port=3306, check="tcp"}])", false},
         {R"(provide = [{name="a", port=3306, check_port=80}])", false},
     }));
-    const LoadedConfig config = load_provides(file);
-    CAPTURE(file, config.errors);
-    REQUIRE(config.errors.empty());
-    CHECK(config.settings.agent.services.at(0).checks.at(0).is_half_open == is_half_open);
+    const LoadedConfig loaded = load_provides(file);
+    CAPTURE(file, loaded.errors);
+    REQUIRE(loaded.errors.empty());
+    CHECK(loaded.config.agent.services.at(0).checks.at(0).is_half_open == is_half_open);
 }

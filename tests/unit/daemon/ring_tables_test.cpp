@@ -32,8 +32,8 @@ TEST_CASE("Ring tables: all keys are read, and rings keep their order") {
     for (const std::string& error : ok.errors)
         UNSCOPED_INFO(error);
     REQUIRE(ok.errors.empty());
-    REQUIRE(ok.settings.agent.node.rings.size() == 2);
-    const ring::RingConfig& cache = ok.settings.agent.node.rings[0];
+    REQUIRE(ok.config.agent.node.rings.size() == 2);
+    const ring::RingConfig& cache = ok.config.agent.node.rings[0];
     CHECK(cache.name == "cache");
     CHECK(cache.filter == cluster::Tags{{"a", "b=c"}, {"role", "cache"}});
     CHECK(cache.placement == ring::Placement{ring::Algorithm::Vnodes, 100});
@@ -41,11 +41,11 @@ TEST_CASE("Ring tables: all keys are read, and rings keep their order") {
     CHECK(cache.tags.zone == "rack");
     CHECK(cache.tags.weight == "size");
     CHECK(cache.settle == 1500ms);
-    const ring::RingConfig& all = ok.settings.agent.node.rings[1];
+    const ring::RingConfig& all = ok.config.agent.node.rings[1];
     CHECK(all.placement == ring::Placement{ring::Algorithm::Rendezvous, 0});
     CHECK(all.filter.empty());
     CHECK(all.settle == 3s);
-    CHECK(loaded("node = \"n\"\n").settings.agent.node.rings.empty());
+    CHECK(loaded("node = \"n\"\n").config.agent.node.rings.empty());
 }
 
 TEST_CASE("Ring tables: an error names the file, line and key") {

@@ -259,13 +259,13 @@ TEST_CASE("load: by default a service waits 10 s for peers and leaves on shutdow
     };
     environment.host_name = "host";
     const LoadedConfig usual = load({"--config=m.toml"}, environment);
-    CHECK(usual.settings.service.ready_timeout == Duration(10s));
-    CHECK(usual.settings.service.leave_on_shutdown);
+    CHECK(usual.config.service.ready_timeout == Duration(10s));
+    CHECK(usual.config.service.leave_on_shutdown);
     file = "[service]\nready_timeout = \"0s\"\nleave_on_shutdown = false\n";
     const LoadedConfig other = load({"--config=m.toml"}, environment);
     REQUIRE(other.errors.empty());
-    CHECK(other.settings.service.ready_timeout == Duration(0s));
-    CHECK_FALSE(other.settings.service.leave_on_shutdown);
+    CHECK(other.config.service.ready_timeout == Duration(0s));
+    CHECK_FALSE(other.config.service.leave_on_shutdown);
     file = "[service]\nleave_on_shutdwn = false\n";
     CHECK_THAT(load({"--config=m.toml"}, environment).errors.at(0), Contains("leave_on_shutdown"));
 }

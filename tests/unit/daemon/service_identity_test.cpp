@@ -50,7 +50,7 @@ TEST_CASE_METHOD(FirstHost, "load: root validates with the identity of the servi
         GENERATE(as<std::string>{}, os::service_config_file, "/tmp/new.toml");
     const LoadedConfig loaded = load(config);
     CHECK(loaded.errors.empty());
-    CHECK(loaded.settings.agent.node.swim.name == "n1");
+    CHECK(loaded.config.agent.node.swim.name == "n1");
     SECTION("another node name is an error") {
         files[config] = "node = 'n2'";
         CHECK_THAT(load(config).errors.at(0), Contains("is for 'n1'"));
@@ -95,6 +95,6 @@ TEST_CASE_METHOD(FirstHost, "load: a rehearsal needs no identity, keyring or dat
     files[os::service_config_file] = config;
     const LoadedConfig loaded = load(os::service_config_file, "rehearse");
     CHECK(loaded.errors.empty());
-    CHECK_FALSE(loaded.settings.agent.node.identity);
-    CHECK(loaded.settings.agent.keyring.empty() != is_encrypted);
+    CHECK_FALSE(loaded.config.agent.node.identity);
+    CHECK(loaded.config.agent.keyring.empty() != is_encrypted);
 }

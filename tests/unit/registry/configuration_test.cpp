@@ -35,7 +35,7 @@ bool mentions(const std::vector<std::string>& messages, const std::string& phras
 
 TEST_CASE("Registration options: a token file may have a line ending, but must have a token") {
     const std::string toml = "consul_addr = '127.0.0.1'\nconsul_token_file = 'token'\n";
-    CHECK(load_toml(toml, "\xef\xbb\xbfsecret\r\n").settings.agent.registration.token == "secret");
+    CHECK(load_toml(toml, "\xef\xbb\xbfsecret\r\n").config.agent.registration.token == "secret");
     CHECK(mentions(load_toml(toml, "\n").errors, "one line"));
     CHECK_FALSE(mentions(load_toml(toml, "secret\nsecret").errors, "secret"));
     CHECK(mentions(load_toml(toml + "consul_token = 'b'", "a").errors, "cannot be combined"));
@@ -68,7 +68,7 @@ TEST_CASE("import_consul: the output loads with the same tags and checks") {
         {"http":"https://localhost:81/up","interval":"9s","tls_skip_verify":true,"header":{"A":["b"]}},
         {"args":["a","b c"],"interval":"9s"},{"args":["a"],"docker_container_id":"c"}]}})");
     REQUIRE(result.errors.empty());
-    const services::Spec spec = load_toml(result.toml).settings.agent.services.at(0);
+    const services::Spec spec = load_toml(result.toml).config.agent.services.at(0);
     CHECK(spec.name.to_string() == "web.web-1");
     CHECK(spec.description == services::Description{{"\"\n[x]"}, {{"a.b", "c=d"}}, "", "Web_1"});
     REQUIRE(spec.checks.size() == 4);
@@ -88,7 +88,7 @@ TEST_CASE("import_consul: notes whatever it changes or leaves out") {
                                      "call it b-c", "lowered to 100", "finds for d.test"}) {
         CHECK(mentions(result.notes, phrase));
     }
-    const std::vector<services::Spec> specs = load_toml(result.toml).settings.agent.services;
+    const std::vector<services::Spec> specs = load_toml(result.toml).config.agent.services;
     REQUIRE(specs.size() == 3);
     CHECK(specs[0].port == 0);
     CHECK(specs[1].description == services::Description{.name = "b_c", .id = "b_c"});
@@ -102,7 +102,7 @@ TEST_CASE("import_consul: HTTP takes precedence over a command, as in Consul") {
          {"does not run its command", "no scheme", "redirects", "interval"}) {
         CHECK(mentions(result.notes, phrase));
     }
-    CHECK(load_toml(result.toml).settings.agent.services.at(0).checks.at(0).kind ==
+    CHECK(load_toml(result.toml).config.agent.services.at(0).checks.at(0).kind ==
           services::CheckKind::Http);
 }
 
@@ -110,7 +110,7 @@ TEST_CASE("import_consul: adds no check that connects to an untested port") {
     const ImportResult result = import_json(R"({"services":[
         {"name":"a","port":3306,"check":{"docker_container_id":"a","args":["b"],"interval":"9s"}},
         {"name":"b","port":3306,"check":{"tcp":"localhost:3306","interval":"9s"}}]})");
-    const std::vector<services::Spec> specs = load_toml(result.toml).settings.agent.services;
+    const std::vector<services::Spec> specs = load_toml(result.toml).config.agent.services;
     CHECK(specs.at(0).checks.at(0).is_half_open);
     CHECK_FALSE(specs.at(1).checks.at(0).is_half_open);
 }
@@ -121,7 +121,7 @@ TEST_CASE("import_consul: allows extra instances if the tags are too small") {
         json += R"(,{"port":1,"name":"service-)" + std::to_string(i) + "\"}";
     const ImportResult result = import_json("[" + json.substr(1) + "]");
     CHECK(mentions(result.notes, "extra_instances"));
-    CHECK(load_toml(result.toml).settings.agent.services.size() == 77);
+    CHECK(load_toml(result.toml).config.agent.services.size() == 77);
 }
 
 TEST_CASE("import_consul: an error names its file, and there is no output") {

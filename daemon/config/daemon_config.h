@@ -18,7 +18,7 @@ inline constexpr std::uint16_t default_rpc_port = 7373;
 inline constexpr std::uint16_t default_http_port = 7374;
 
 // The [service] table: startup and shutdown under a service manager.
-struct ServiceSettings {
+struct ServiceConfig {
     // An agent with seeds reports readiness once it has met another member, or after this timeout.
     Duration ready_timeout = std::chrono::seconds(10);
     // If false, SIGTERM only transfers leadership and does not leave the cluster.
@@ -37,8 +37,8 @@ struct AddressNames {
     std::string consul;
 };
 
-struct Settings {
-    Settings() { agent.node.election.emplace(); }
+struct DaemonConfig {
+    DaemonConfig() { agent.node.election.emplace(); }
 
     election::Config& election() { return agent.node.election->config; }
     const election::Config& election() const { return agent.node.election->config; }
@@ -58,7 +58,7 @@ struct Settings {
     std::vector<std::string> lock_users;
     std::vector<std::string> lock_groups;
     LogConfig log;
-    ServiceSettings service;
+    ServiceConfig service;
     swim::Profile profile = swim::Profile::Lan;  // the base values of agent.node.swim
     std::string identity_file;                   // as configured
     bool identity_is_unreadable = false;  // for --validate: this user cannot see if there is one
