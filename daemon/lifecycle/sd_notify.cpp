@@ -4,24 +4,18 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+
+#include "swim/base/integers.h"
 
 namespace muster {
 
 namespace {
 
 std::optional<std::uint64_t> parse_decimal(const char* text) {
-    if (text == nullptr)
-        return std::nullopt;
-    const std::string_view all(text);
-    std::uint64_t value = 0;
-    const auto [end, error] = std::from_chars(all.data(), all.data() + all.size(), value);
-    if (error != std::errc{} || end != all.data() + all.size())
-        return std::nullopt;
-    return value;
+    return text == nullptr ? std::nullopt : parse_integer<std::uint64_t>(text);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/lists.h"
 
 namespace muster {
 
@@ -29,8 +30,7 @@ void append_line(const std::string& line, std::string& message) {
 }  // namespace
 
 std::string status_text(const AgentStatus& agent_status) {
-    std::string text = std::to_string(agent_status.alive) +
-                       (agent_status.alive == 1 ? " member" : " members") + " alive";
+    std::string text = pluralize(agent_status.alive, "member", "members") + " alive";
     if (agent_status.known > agent_status.alive)
         text += ", " + std::to_string(agent_status.known - agent_status.alive) + " unreachable";
     if (agent_status.drained)
