@@ -39,6 +39,7 @@ target_compile_features(muster_client_shared INTERFACE cxx_std_17)
 install(FILES muster/client.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster COMPONENT client)
 install(TARGETS muster_client_shared EXPORT muster LIBRARY COMPONENT client NAMELINK_COMPONENT client
     INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+muster_remove_installed_rpath(muster_client_shared ${CMAKE_INSTALL_LIBDIR} COMPONENT client)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/muster)
 install(EXPORT muster NAMESPACE muster:: FILE muster-config.cmake DESTINATION ${package} COMPONENT client)
 include(CMakePackageConfigHelpers)

@@ -21,12 +21,24 @@ endif()
 # After `sudo cmake --install`, the manifest belongs to root, and the user could not rewrite it.
 install(CODE "file(REMOVE [[${PROJECT_BINARY_DIR}/install_manifest.txt]])")
 
-# muster_install_path(VARIABLE FOLDER) gives later install(CODE) rules the full path of a folder, which is
-# either absolute or relative to the prefix. Only the installation knows the prefix, because of --prefix.
+# muster_install_path(VARIABLE FOLDER [COMPONENT NAME]) gives later install(CODE) rules the full path of a
+# folder, which is either absolute or relative to the prefix. Only the installation knows the prefix, because
+# of --prefix.
 function(muster_install_path variable folder)
     install(CODE "cmake_path(SET ${variable} \"\${CMAKE_INSTALL_PREFIX}/\")
         cmake_path(APPEND ${variable} [[${folder}]])
-        cmake_path(ABSOLUTE_PATH ${variable} NORMALIZE)")
+        cmake_path(ABSOLUTE_PATH ${variable} NORMALIZE)" ${ARGN})
+endfunction()
+
+# muster_remove_installed_rpath(TARGET FOLDER [COMPONENT NAME]) follows the rule that installs the target in
+# FOLDER. CMake itself removes only a search path that it has added. A packager's own path stays.
+set(muster_remove_rpath ${CMAKE_CURRENT_LIST_DIR}/remove_rpath.cmake)
+function(muster_remove_installed_rpath target folder)
+    if(NOT CMAKE_INSTALL_RPATH AND NOT CMAKE_INSTALL_RPATH_USE_LINK_PATH)
+        muster_install_path(folder ${folder} ${ARGN})
+        install(CODE "set(PROGRAM \"\$ENV{DESTDIR}\${folder}/$<TARGET_FILE_NAME:${target}>\")
+            include([[${muster_remove_rpath}]])" ${ARGN})
+    endif()
 endfunction()
 
 # muster_program(TARGET) installs a program with shell completions generated from its help. The C++
@@ -39,6 +51,7 @@ function(muster_program target)
         target_link_options(${target} PRIVATE -static-libstdc++ -static-libgcc)
     endif()
     install(TARGETS ${target} RUNTIME)
+    muster_remove_installed_rpath(${target} ${CMAKE_INSTALL_BINDIR})
     set(made ${CMAKE_CURRENT_BINARY_DIR}/completions)
     set(script ${PROJECT_SOURCE_DIR}/cli/completions.sh)
     add_custom_command(TARGET ${target} POST_BUILD VERBATIM
@@ -74,4 +87,7 @@ function(muster_static_program target)
         pthread_rwlock_unlock pthread_rwlock_wrlock pthread_setspecific sched_yield)
     list(TRANSFORM threads PREPEND LINKER:--undefined=)
     target_link_options(${target}_static PRIVATE ${threads})
+    # With a search path, a static program crashes at its start.
+    add_custom_command(TARGET ${target}_static POST_BUILD VERBATIM
+        COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:${target}_static> -P ${muster_remove_rpath})
 endfunction()

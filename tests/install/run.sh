@@ -110,23 +110,26 @@ if command -v systemd-analyze >/dev/null; then
 fi
 
 # Follows docs/install.md in a clone, and then deletes the clone and its origin. The
-# installed copy of the page is deleted too, because musterd must not need it.
+# installed copy of the page is deleted too, because musterd must not need it. The linker gets a search
+# path that CMake does not know, as it does from conda-forge's `gxx`.
 install_from_clone() {
     bash tests/support/snapshot.sh "$target/origin" &&
         git clone --quiet "file://$target/origin" "$target/clone" &&
-        (cd "$target/clone" && cmake --preset release -DMUSTER_TESTS=OFF &&
+        (cd "$target/clone" && LDFLAGS=-Wl,-rpath,/home/builder/lib cmake --preset release -DMUSTER_TESTS=OFF &&
             nice cmake --build --preset release --parallel "$(bash daemon/toolchain/jobs.sh)" --target musterd muster &&
+            readelf -d build/release/cli/muster | grep /home/builder/lib &&
             cmake --install build/release --prefix "$target/prefix") &&
         rm -rf "$target/origin" "$target/clone" "$target/prefix/share/muster/page"
 }
 # The clone gets its objects from the compiler cache. Without one, this would be a second full build.
 if command -v ccache >/dev/null; then
     expect "a clone of a git URL builds and installs" install_from_clone
+    expect "no installed file keeps the builder's search path" bash tests/install/no_rpath.sh "$target/prefix"
     expect "without the clone, its agents form a cluster and serve the page" \
         env PATH="$target/prefix/bin:$PATH" bash -c "test -x '$target/prefix/bin/musterd' && bash tests/install/cluster.sh"
 else
     echo "skipped the installation from a clone: it needs ccache"
-    skipped=2
+    skipped=3
 fi
 
 echo "$passed passed, $failed failed, $skipped skipped"

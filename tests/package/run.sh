@@ -77,6 +77,7 @@ dpkg-deb -x "$deb" "$work/files"
 dpkg-deb -e "$deb" "$work/control"
 expect "its files, modes and owners" diff <(bash tests/install/files.sh) <(dpkg-deb -c "$deb" | awk '{ print $1, $2, $6 }' |
     grep -v '/$' | LC_ALL=C sort -k 3)
+expect "no file has a library search path" bash tests/install/no_rpath.sh "$work/files"
 expect "it has an empty folder for a configuration" \
     bash -c "test -d '$work/files/etc/muster/conf.d' && ! find '$work/files/etc' -type f | grep ."
 expect "nothing in /etc is a conffile" test ! -e "$work/control/conffiles"
