@@ -27,20 +27,21 @@ function(muster_find_libraries variable)
     return(PROPAGATE ${variable})
 endfunction()
 
-# muster_share_headers(NAME LIBRARY... [OPTIONS FLAG...]) precompiles the common standard headers for
-# libraries that have these flags. Debug builds do not, so they still notice a missing include.
+# muster_share_headers(NAME LIBRARY... [OPTIONS FLAG...] [HEADERS HEADER...]) precompiles the common standard
+# headers, and HEADERS, for libraries that have these flags. Debug builds do not, so they still notice a missing
+# include.
 function(muster_share_headers name)
     if(NOT MUSTER_UNITY)
         return()
     endif()
-    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" "OPTIONS")
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" "OPTIONS;HEADERS")
     file(CONFIGURE OUTPUT empty.cpp CONTENT "")
     add_library(${name} STATIC ${PROJECT_BINARY_DIR}/empty.cpp)
     target_link_libraries(${name} PRIVATE muster_options)
     target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
     target_precompile_headers(${name} PRIVATE
         <algorithm> <array> <charconv> <chrono> <deque> <expected> <functional> <map> <memory> <optional> <set> <span>
-        <string> <variant> <vector>)
+        <string> <variant> <vector> ${ARG_HEADERS})
     foreach(library ${ARG_UNPARSED_ARGUMENTS})
         target_precompile_headers(${library} REUSE_FROM ${name})
     endforeach()
@@ -72,8 +73,9 @@ if(MUSTER_PRODUCTION)
             target_compile_options(${target} PRIVATE ${glue_flags})
         endforeach()
         muster_link_first(musterd muster_swim muster_cluster muster_election muster_node muster_sim)
-        muster_share_headers(muster_standard_headers ${protocol} OPTIONS ${protocol_flags})
-        muster_share_headers(muster_glue_headers ${glue} OPTIONS ${glue_flags})
+        list(REMOVE_ITEM glue muster_log)  # spdlog needs fmt's header-only form
+        muster_share_headers(muster_standard_headers ${protocol} OPTIONS ${protocol_flags} HEADERS <fmt/format.h>)
+        muster_share_headers(muster_glue_headers ${glue} OPTIONS ${glue_flags} HEADERS <fmt/format.h>)
     elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
         # Most of an idle agent's RSS is code, so inlining may enlarge a batch by 10% instead of g++'s 40%.
         target_compile_options(muster_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=10>)
