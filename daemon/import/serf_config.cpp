@@ -257,8 +257,8 @@ const std::map<std::string, SerfKey, std::less<>>& serf_keys() {
         {"tags", {Tags, "tag", ""}},
         {"tags_file",
          {Text, "tag",
-          "musterd does not use this file: edit the tags in its configuration, which apply at "
-          "every start; other tags set with `muster tags set` are stored in data_dir"}},
+          "musterd does not use this file: its tags are now in the configuration, and changes made "
+          "with `muster tags` are stored in data_dir"}},
         {"bind", {Text, "bind", ""}},
         {"advertise", {Text, "advertise", ""}},
         {"interface", {Text, "interface", ""}},
