@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 4.4)
 include(daemon/toolchain/prefer_clang.cmake)
 
 # The only definition of the version. The code gets it as MUSTER_VERSION.
-project(muster VERSION 0.7.0 DESCRIPTION "Gossip-based cluster membership daemon" LANGUAGES CXX)
+project(muster VERSION 0.8.0 DESCRIPTION "Gossip-based cluster membership daemon" LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -37,7 +37,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: muster
-          image: registry.example.org/muster:0.7.0
+          image: registry.example.org/muster:0.8.0
           args: ["--join", "muster-seeds", "--http-addr", ":7374"]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           env:
