@@ -73,10 +73,9 @@ libfuzzer() {
 }
 
 # fuzz PROGRAM: fuzzes a target for $share seconds. New inputs go to $grown, and the corpus is only
-# read. The entropic schedule is off because in clang 14 it takes three quarters of the time needed
-# to load the node target's corpus.
+# read.
 fuzz() {
-    libfuzzer "$1" -entropic=0 -max_total_time="$share" "$grown" "$corpus" || return
+    libfuzzer "$1" -max_total_time="$share" "$grown" "$corpus" || return
     awk -v name="$name" '$2 == "DONE" { inputs = substr($1, 2); edges = $4 }
         $1 == "processor:" { print name ": " inputs " inputs, " edges " edges, in " $2 + $3 " s of a processor" }' "$log"
 }
