@@ -12,8 +12,6 @@ from harness.rpc import unix
 from harness.waiting import check, check_equal, wait_until
 from prometheus import HTTP_PORT, PROGRAMS, SHIPPED, Prometheus, families, metrics_of, promtool, rules, shipped
 
-MANUAL = os.path.join(os.pardir, "monitor.md")  # relative to SHIPPED
-
 CONFIG = """
 [cluster]
 beacon_interval = "1s"
@@ -65,7 +63,7 @@ def promtool_finds_nothing_to_object_to_in_what_three_agents_serve(run):
 
 
 @case(budget=60)
-def the_tables_of_the_manual_are_those_of_the_agent_and_of_the_rules(run):
+def every_metric_describes_itself_and_the_manual_names_only_metrics_and_alerts_that_exist(run):
     _, agents = three_voters(run)
     wait_until(lambda: agents[0].cli("leader").returncode == 0, 30, "a leader")
     add_service(agents[0])
@@ -79,22 +77,22 @@ def the_tables_of_the_manual_are_those_of_the_agent_and_of_the_rules(run):
     wait_until(lambda: "muster_host_absent{" in metrics_of(invited), 20, "the metric of an absent host")
     succeeds(invited.cli("kv", "put", "key", "value"), "kv put")
     wait_until(lambda: "muster_kv_keys 1" in metrics_of(invited), 20, "the metrics of the settings")
-    metrics = [family.row() for family in (families(metrics_of(invited)) | families(metrics_of(agents[0]))).values()]
-    alerts = [f"| {rule['alert']} | {rule['labels']['severity']} | {rule.get('for', 'at once')} "
-              f"| {rule['annotations']['description']} | {rule['annotations']['action']} |".replace("{{ $value }}", "N")
-              for rule in rules()]
-    tables = {"metrics": ["| Metric | Type | Labels | Description |", "| --- | --- | --- | --- |", *sorted(metrics)],
-              "alerts": ["| Alert | Severity | After | Meaning | Action |", "| --- | --- | --- | --- | --- |", *alerts]}
-    manual = shipped(MANUAL)
-    for name, lines in tables.items():
-        pattern = rf"(<!-- BEGIN GENERATED {name} -->\n\n)((?:\|.*\n)*)"
-        check(re.search(pattern, manual), f"{MANUAL} has a table of {name}")
-        if os.environ.get("WRITE"):
-            manual = re.sub(pattern, lambda found, kept=lines: found[1] + "\n".join(kept) + "\n", manual)
-        check_equal(re.search(pattern, manual)[2].splitlines(), lines, f"the table of {name} (WRITE=1 regenerates it)")
-    if os.environ.get("WRITE"):
-        with open(os.path.join(SHIPPED, MANUAL), "w") as file:
-            file.write(manual)
+    served = set()
+    for text in (metrics_of(invited), metrics_of(agents[0])):
+        described = set()
+        for family in families(text).values():
+            check(re.fullmatch(r"\S+ .+\.", family.help), f"the HELP of {family.name} is a sentence: {family.help!r}")
+            check(family.kind in ("counter", "gauge", "histogram"), f"{family.name} has a TYPE: {family.kind}")
+            suffixes = ("_bucket", "_sum", "_count") if family.kind == "histogram" else ()
+            described |= {family.name, *(family.name + suffix for suffix in suffixes)}
+        check_equal(set(re.findall(r"(?m)^\w+", text)) - described, set(), "the samples without a HELP line")
+        served |= described
+    for name in ("alerts.yaml", "dashboard.json", "../monitor.md"):
+        check_equal(set(re.findall(r"\bmuster_\w+", shipped(name))) - served, set(), f"the unknown metrics in {name}")
+    alerts = {rule["alert"] for rule in rules()}
+    for name in ("../monitor.md", "../alerts.md"):
+        named = set(re.findall(r"\bMuster[A-Z]\w+", shipped(name)))
+        check_equal(named - alerts, set(), f"the unknown alerts in {name}")
 
 
 @case(budget=60)
@@ -120,6 +118,7 @@ def the_rules_are_valid_and_each_has_a_test_in_which_it_fires_and_one_in_which_i
 @case(budget=30)
 def every_alert_says_what_to_do_with_commands_that_there_are(run):
     for rule in rules():
+        check(rule["labels"]["severity"] in ("warning", "critical"), f"{rule['alert']} has a severity")
         for part in ("summary", "description", "action"):
             check(rule["annotations"].get(part, "").strip(), f"{rule['alert']} has a {part}")
         for command in re.findall(r"`muster ([^`]+)`", rule["annotations"]["action"]):

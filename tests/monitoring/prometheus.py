@@ -44,10 +44,6 @@ class Family:
     def __init__(self, name, text):
         self.name, self.help, self.kind, self.labels = name, text, None, []
 
-    def row(self) -> str:
-        labels = ", ".join(label for label in self.labels if label != "le")
-        return f"| `{self.name}` | {self.kind} | {labels} | {self.help} |"
-
 
 def families(text) -> dict:
     found, current = {}, None

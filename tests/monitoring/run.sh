@@ -2,7 +2,6 @@
 # Tests the metrics, alert rules and dashboard in docs/monitoring with Debian's prometheus and promtool.
 #
 #     tests/monitoring/run.sh [PATTERN...] [--list] [--jobs N] [--keep]
-#     WRITE=1 tests/monitoring/run.sh tables      # regenerates the tables in docs/monitor.md
 #
 # Uses the same harness, programs and options as tests/interop. The Prometheus package is unpacked into
 # build/prometheus.
