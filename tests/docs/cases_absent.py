@@ -5,14 +5,14 @@ import time
 
 from cases_alerts import ALL_ALIVE, QUEUES_EMPTY
 from harness.waiting import check, check_equal, wait_until
-from recipes import block, scene
+from recipes import alert_hook, scene
 
 WAIT_SECONDS = 30
 IS_WAITING = "pgrep -f '^muster wait --member='"
 
 
 def install(hosts, seconds=WAIT_SECONDS, edit=lambda recipe: recipe):
-    recipe = block("alerts.md", "Report a host that does not return").replace("--timeout 15m", f"--timeout {seconds}s")
+    recipe = alert_hook("absent").replace("--timeout 15m", f"--timeout {seconds}s")
     hosts.must("n1", "touch /mnt/mail")
     for name in hosts.names:
         hosts.begin(name, "python3 /mnt/mail_server.py /mnt/mail")

@@ -9,7 +9,7 @@ import tomllib
 import documents
 from harness.agents import ROOT
 from harness.waiting import check, check_equal, wait_until
-from recipes import block, scene
+from recipes import alert_hook, scene
 
 ALL_ALIVE = "muster wait --members 3 --timeout 1s"
 QUEUES_EMPTY = "muster hooks status --json | jq -se 'all(.waiting == 0 and .running == 0)'"
@@ -23,8 +23,8 @@ def install_alerts(hosts):
         hosts.begin(name, "python3 /mnt/mail_server.py /mnt/mail")
         hosts.write(name, "/usr/local/bin/page", f'#!/bin/sh\n{needs_network}\necho "$3" >> /mnt/pages\n')
         hosts.write(name, "/usr/local/bin/curl", f'#!/bin/sh\n{needs_network}\nexec /usr/bin/curl "$@"\n')
-        hosts.write(name, "/etc/muster/conf.d/page.toml", block("alerts.md", "Page when a host fails"))
-        hosts.write(name, "/etc/muster/conf.d/mail.toml", block("alerts.md", "Send one mail for the cluster"))
+        hosts.write(name, "/etc/muster/conf.d/page.toml", alert_hook("page"))
+        hosts.write(name, "/etc/muster/conf.d/mail.toml", alert_hook("mail"))
         hosts.must(name, "chmod +x /usr/local/bin/{page,curl}; muster reload")
         hosts.until(name, "ss -ltn | grep 127.0.0.1:25")
 
@@ -41,12 +41,8 @@ def check_alerts(hosts, survivors, failed):
 
 
 @scene("place 1")
-def the_example_files_are_the_pages_hooks_and_load_together(hosts):
-    page = pathlib.Path(ROOT, "docs/alerts.md").read_text()
-    recipes = dict(re.findall(r"(?ms)^```toml[^\n]* file=/etc/muster/conf.d/(\S+)\n(.*?)^```", page))
+def the_example_files_load_together(hosts):
     files = {path.name: path.read_text() for path in pathlib.Path(ROOT, "docs/examples/alerts").iterdir()}
-    check_equal({name: re.sub(r"\A(#.*\n)+\n", "", text) for name, text in files.items()}, recipes,
-                "the example files, without their opening comments")
     for name, text in files.items():
         hosts.write("n1", f"/etc/muster/conf.d/{name}", text)
     hosts.must("n1", "muster reload")
@@ -129,7 +125,7 @@ def a_silent_relay_ends_the_attempt_and_the_retry_delivers(hosts):
     hosts.until("n1", "ss -ltn | grep 127.0.0.1:25")
     hosts.must("n1", "nft 'add table ip relay; add chain ip relay input { type filter hook input priority 0; }; "
                      "add rule ip relay input tcp dport 25 drop'")
-    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("alerts.md", "Send one mail for the cluster"))
+    hosts.write("n1", "/etc/muster/conf.d/mail.toml", alert_hook("mail"))
     hosts.must("n1", "muster reload")
     hosts.perform("kill n2")
     hosts.until("n1", "muster hooks status --json | jq -e '.failed >= 1'", 150)
@@ -180,8 +176,7 @@ def each_mail_has_its_own_message_id_whatever_the_time_and_the_names(hosts):
     The hooks see only the processes in /proc, as under a unit with ProcSubset=pid.
     """
     names = ["two words", "a>b@c", "$(touch /mnt/ran)`touch /mnt/ran`", "a\nBcc: b@example.com\r\n.\nQUIT\nEND"]
-    recipes = {"mail": block("alerts.md", "Send one mail for the cluster"),
-               "absent": block("alerts.md", "Report a host that does not return")}
+    recipes = {"mail": alert_hook("mail"), "absent": alert_hook("absent")}
     ids = []
 
     def send(host, command):

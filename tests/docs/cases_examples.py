@@ -9,7 +9,7 @@ import time
 from harness.agents import ROOT
 from harness.machine import shimmed
 from harness.waiting import check, check_equal, wait_until
-from recipes import block, scene
+from recipes import alert_hook, block, scene
 
 EXAMPLES = "/usr/share/doc/muster/examples"
 
@@ -21,8 +21,8 @@ def example(path):
 @scene("place 2 invited")
 def alerts_outlast_an_outage_of_their_receivers(hosts):
     """Each retry is made due by restarting the agent with a wall clock that is ten minutes later."""
-    hosts.write("n1", "/etc/muster/conf.d/mail.toml", block("alerts.md", "Send one mail for the cluster"))
-    hosts.write("n1", "/etc/muster/conf.d/page.toml", block("alerts.md", "Page when a host fails"))
+    hosts.write("n1", "/etc/muster/conf.d/mail.toml", alert_hook("mail"))
+    hosts.write("n1", "/etc/muster/conf.d/page.toml", alert_hook("page"))
     hosts.must("n2", "muster tags set role=web")
     hosts.until("n1", "muster members | grep role=web")
     hosts.must("n1", "muster reload")

@@ -37,6 +37,11 @@ def block(page, heading, word=""):
     return next(each for each in re.findall(r"(?ms)^```.*?\n(.*?)^```", text_after(page, heading)) if word in each)
 
 
+def alert_hook(name):
+    """Returns a hook from docs/examples/alerts, without the file's opening comment."""
+    return re.sub(r"\A(#.*\n)+\n", "", pathlib.Path(ROOT, "docs/examples/alerts", f"{name}.toml").read_text())
+
+
 def impatient(text):
     """Shortens the timeouts of a block that is expected to time out."""
     return re.sub(r"--retry \d+", "--retry 1", re.sub(r"--timeout \w+", "--timeout 2s", text))
