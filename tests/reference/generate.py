@@ -7,12 +7,11 @@ import collections
 import re
 import subprocess
 import sys
-import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = ("docs/muster.1", "docs/musterd.8", "docs/muster.toml.5", "docs/api.md", "systemd/musterd.toml")
+PAGES = ("docs/muster.1", "docs/musterd.8", "docs/muster.toml.5", "systemd/musterd.toml")
 REGION = re.compile(r"(BEGIN GENERATED ([\w-]+)[^\n]*\n).*?^([^\n]*END GENERATED)", re.DOTALL | re.MULTILINE)
 Entries = list[tuple[str, str]]
 
@@ -87,28 +86,8 @@ def option_regions(option_tables: str) -> dict[str, list[str]]:
     return {name: tagged_list(entries) for name, entries in lists.items()} | examples
 
 
-def api_regions() -> dict[str, list[str]]:
-    headers = "".join(path.read_text() for path in ROOT.glob("agent/frontends/api/protocol/*.h"))
-
-    def declared_as(permission: str) -> set[str]:
-        return set(re.findall(rf'\w+\{{\s*"([a-z-]+)",\s+{permission}\b', headers))
-
-    # The handlers of these commands check the permission, because it depends on the instance.
-    per_instance = {"service-attach", "service-drain", "service-report"}
-    lines = []
-    for label, names in (("all", declared_as("Read") - per_instance),
-                         ("change, or a lock user", declared_as("TakeLocks")),
-                         ("change, or an application user", declared_as("App")),
-                         ("change, or an application user within `app_prefixes`", declared_as("WriteKeys")),
-                         ("change, an application user, or the instance's configured `user`", per_instance),
-                         ("change", declared_as("(?:Write|Register)"))):
-        lines += textwrap.wrap(f"- *{label}*: " + ", ".join(f"`{name}`" for name in sorted(names)), 120,
-                               subsequent_indent="  ", break_on_hyphens=False)
-    return {"permissions": lines}
-
-
 def main(muster: str, option_tables: str, *flags: str) -> None:
-    regions = command_regions(muster) | option_regions(option_tables) | api_regions()
+    regions = command_regions(muster) | option_regions(option_tables)
     for page in PAGES:
         old = (ROOT / page).read_text()
         new = REGION.sub(lambda found: found[1] + "\n".join([*regions.pop(found[2]), found[3]]), old)

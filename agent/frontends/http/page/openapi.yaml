@@ -642,7 +642,7 @@ components:
                  conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, quorum-regained, ring-changed, gap,
                  members-missing, members-back, service-up, service-down, lock-acquired, lock-released, lock-lost,
                  lock-kept, job-claimed, job-skipped, service-tags, kv-changed, unfenced-leader, host-readmitted]
-        health: {type: integer}
+        health: {type: integer, description: "Rates this agent's own trouble with probing other members, and is 0 if it has none"}
         member: {type: string, description: "Member, service and job events, conflict, start: the member's name"}
         member_base64: {type: string}
         from: {type: string, enum: [none, alive, suspect, left, failed], description: "Member events: the previous state"}
@@ -706,7 +706,7 @@ components:
         reason:
           type: string
           enum: [missed-events, down, drained, zero-weight, failed, left, removed, moved, expired, unavailable, revoked, unlocked, restart]
-          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable. Lock events: how the hold ended. new-leader, unfenced-leader: restart if a restarted agent repeats the event."
+          description: "gap: missed-events if the agent missed user events. service-down: why the instance is unavailable. Lock events: how the hold ended. Leader events, unfenced-leader: restart if a restarted agent repeats the event."
     ExpiredChanges:
       type: object
       required: [gap]
