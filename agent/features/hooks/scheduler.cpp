@@ -544,7 +544,11 @@ bool Scheduler::would_outlast_agent(TimePoint now, const HookState& hook, std::u
             longest = std::max(longest, now - running.started);
     // The grace begins when the leave ends, which may be at any moment.
     const TimePoint exit = is_stopping() ? exit_at_ : now + stop_grace;
-    return now + longest * 5 / 4 + run_time_margin > exit && !hook.queue.serves_stop(id, self_);
+    // A leave also takes this host out of its rings.
+    const bool serves_stop =
+        hook.queue.serves_stop(id, self_) ||
+        (conditions_.is_leaving && hook.queue.group(id).kind == history::Kind::Ring);
+    return now + longest * 5 / 4 + run_time_margin > exit && !serves_stop;
 }
 
 std::optional<std::uint64_t> Scheduler::next_group(

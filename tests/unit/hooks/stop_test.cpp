@@ -52,6 +52,19 @@ TEST_CASE("Scheduler: a slow hook gets only the events of the stop, and leader-l
     CHECK(drain_at_stop(script, 1s) == std::vector<std::string>{"h: 4", "h: 5", "h: 6"});
 }
 
+TEST_CASE(
+    "Scheduler: a slow hook learns of its host's leave from the rings, but not of a restart") {
+    SchedulerScript script({hook("h")});
+    script.add("h", 1, Kind::Start, "self");
+    REQUIRE(drain_at_stop(script, 1min).size() == 1);
+    script.conditions.is_leaving = GENERATE(false, true);
+    script.add("h", 2, Kind::UserEvent, "deploy");
+    script.add("h", 3, Kind::Ring, "default");
+    script.hurry();
+    using Runs = std::vector<std::string>;
+    CHECK(drain_at_stop(script, 1s) == (script.conditions.is_leaving ? Runs{"h: 3"} : Runs()));
+}
+
 TEST_CASE("Scheduler: a long queue of quick runs does not crowd out leader-lost") {
     SchedulerScript script({hook("h")});
     for (std::uint64_t seq = 1; seq <= 100; ++seq)
