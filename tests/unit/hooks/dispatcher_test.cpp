@@ -104,6 +104,10 @@ struct HookWorld : World {
                            1);
         REQUIRE(dispatcher->open(specs));
         until([this] { return journaling->is_idle(); });
+        // The dispatcher first sees `conditions` when it has loaded its queues, so a test must not
+        // change them earlier. Reads complete in order, and an idle journal may still have some.
+        if (!fails_to_load)
+            dead();
     }
 
     // Runs the event loop until the condition holds.
@@ -280,7 +284,6 @@ TEST_CASE("Dispatcher: a hook does not start until its attempt can be stored") {
     const std::string out = directory.path + "/out";
     const Spec spec = shell_hook("h", "user", "echo $MUSTER_ATTEMPT >> " + out);
     HookWorld world(directory.path, {spec});
-    REQUIRE(world.dead().empty());  // also completes the initial reads
     world.publish(fired("x"));
     world.posts.await_one();
     {
@@ -308,7 +311,7 @@ TEST_CASE("Dispatcher: a failure keeps its side of a split while the disk is ful
     world.conditions = large;
     world.publish(joined("n1"));
     world.pass(1ms);
-    REQUIRE(world.dead().empty());  // also completes the initial reads
+    REQUIRE(world.dead().empty());  // also completes the write
     world.rest();
     world.pass(hooks::refutation_time);  // the world began on the small side
     {
@@ -337,7 +340,7 @@ TEST_CASE("Dispatcher: a service-down that its member reports on the small side 
     HookWorld world(directory.path, {pool});
     world.conditions = {.is_starting = true};
     world.publish(with_service(joined("n1"), "up"));
-    REQUIRE(world.dead().empty());  // also completes the initial reads
+    REQUIRE(world.dead().empty());  // also completes the write
     Change update = with_service(joined("n1"), "down");
     update.kind = Kind::MemberUpdate;
     world.publish(is_reported ? update : with_service(failed("n1"), "up"));
@@ -360,7 +363,7 @@ TEST_CASE("Dispatcher: a held service-down is skipped only if its instance retur
     pool.only = Spec::Only::Majority;
     HookWorld world(directory.path, {pool});
     world.publish(with_service(joined("n1"), "up"));
-    REQUIRE(world.dead().empty());  // also completes the initial reads
+    REQUIRE(world.dead().empty());  // also completes the write
     world.conditions = {.majority = true, .is_live = [](BytesView) { return false; }};
     world.pass(1s);
     world.publish(with_service(failed("n1"), "up"));
@@ -384,7 +387,7 @@ TEST_CASE("Dispatcher: the longer hold at a start covers only an unreached membe
         .majority = true, .is_live = [](BytesView) { return false; }, .is_starting = true};
     world.publish(with_service(joined("n1"), "up"));
     world.pass(1ms);
-    REQUIRE(world.dead().empty());  // also completes the initial reads
+    REQUIRE(world.dead().empty());  // also completes the write
     world.pass(hooks::refutation_time);
     Change failure = with_service(failed("n1"), "up");
     failure.cause = is_unreached ? history::cause_restart : "probe-failed";
@@ -405,7 +408,7 @@ TEST_CASE("Dispatcher: a failure just after the small side has a quorum once it 
     world.conditions = {.has_suspects = true};
     world.publish(joined("n1"));
     world.pass(1ms);
-    REQUIRE(world.dead().empty());  // also completes the initial reads
+    REQUIRE(world.dead().empty());  // also completes the write
     world.conditions = {.quorum = true,
                         .has_fresh_leader = true,
                         .voters_seem_alive = true,
