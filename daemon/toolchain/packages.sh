@@ -240,7 +240,7 @@ check_toolchain() {
     check_command cmake || status=1
     [ -n "${CXX:-}" ] || { check_command g++ && check_default_compiler; } || status=1
     [ "$status" != 0 ] || { reset_stale_builds; return; }
-    echo 'See "The compiler and CMake" in docs/internals/packaging.md.' >&2
+    echo 'See "Install the compiler and CMake" in docs/install.md.' >&2
     return 1
 }
 

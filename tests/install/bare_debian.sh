@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs the README's two commands on a copy of this checkout, in a bare Debian made with debootstrap.
-# Prints the wall and CPU time of each, including the installation of its packages.
+# Then checks the builds that use clang. Prints the wall and CPU time of each, with the installation of its packages.
 # It needs root, a Debian mirror and micromamba. It builds everything, so only tests/run.sh --full includes it.
 set -euo pipefail
 
@@ -77,22 +77,15 @@ marker=$folder/muster-bare-$release
 exec 9>>"$marker"
 flock --nonblock 9 || fail "--keep: another run is using $folder"
 
-# add_toolchain ROOT: installs the g++ and CMake that muster needs, which Debian lacks, from conda-forge.
+# add_toolchain ROOT: installs the g++ and CMake that muster needs, with the manual's commands.
 add_toolchain() {
-    local machine platform name
-    machine=$(uname -m)
-    platform=linux-${machine#x86_}
-    for name in "gxx_impl_$platform=${oldest_versions[g++]}" "cmake=${oldest_versions[cmake]}"; do
-        micromamba create --yes --quiet --always-copy --override-channels --channel conda-forge \
-            --prefix "$1/opt/${name%%[_=]*}" --relocate-prefix "/opt/${name%%[_=]*}" "$name"
-    done
-    ln -s /opt/cmake/bin/{cmake,cpack,ctest} "$1/usr/local/bin/"
-    for name in g++ c++; do
-        printf '#!/bin/sh\nexec /opt/gxx/bin/%s-conda-linux-gnu-g++ --sysroot=/ "$@"\n' "$machine" |
-            install /dev/stdin "$1/usr/local/bin/$name"
-    done
-    echo /opt/gxx/lib >"$1/etc/ld.so.conf.d/00-gxx.conf"
-    ldconfig -r "$1"
+    local commands
+    commands=$(sed -n '/^```sh .*bare_debian.sh runs this block/,/^```$/ { /^```/!p }' docs/install.md)
+    [ -n "$commands" ] || fail "docs/install.md has no commands for the compiler and CMake"
+    [ "$(uname -m)" = x86_64 ] || commands=$(sed 's/linux-64/linux-aarch64/; s/x86_64/aarch64/' <<<"$commands")
+    install "$(command -v micromamba)" "$1/usr/local/bin/"
+    install -D -m 644 {,"$1"}/etc/ssl/certs/ca-certificates.crt
+    in_debian "$1" env MAMBA_QUIET=true sh -c "$commands" </dev/null
 }
 
 root=$folder/root
@@ -142,7 +135,7 @@ passed=0
 failed=0
 summary=
 TIMEFORMAT='%0R %0U %0S'
-for script in daemon/demo.sh tests/run.sh; do
+for script in daemon/demo.sh tests/run.sh tests/install/clang.sh; do
     echo "# bash $script"
     if { time inside bash "$script" </dev/null 2>&1; } 2>"$folder/time"; then
         passed=$((passed + 1)) result=ok
@@ -152,6 +145,6 @@ for script in daemon/demo.sh tests/run.sh; do
     read -r wall user_cpu system_cpu <"$folder/time"
     summary+=$'\n'"bash $script: $result, $wall s wall, $((user_cpu + system_cpu)) s CPU"
 done
-echo "# The README's commands on Debian $release, as ${user:-root}${like_docker:+ like in Docker}, with $(nproc) cores:$summary"
+echo "# On Debian $release, as ${user:-root}${like_docker:+ like in Docker}, with $(nproc) cores:$summary"
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]
