@@ -74,8 +74,12 @@ if(MUSTER_PRODUCTION)
         endforeach()
         muster_link_first(musterd muster_swim muster_cluster muster_election muster_node muster_sim)
         list(REMOVE_ITEM glue muster_log)  # spdlog needs fmt's header-only form
-        muster_share_headers(muster_standard_headers ${protocol} OPTIONS ${protocol_flags} HEADERS <fmt/format.h>)
-        muster_share_headers(muster_glue_headers ${glue} OPTIONS ${glue_flags} HEADERS <fmt/format.h>)
+        # Most libraries include these, so an edit to one of them recompiles little more than it would anyway.
+        set(common <cmath> <fmt/format.h> <list> <swim/output.h> <agent/core/cluster/messaging.h>
+            <agent/core/cluster/tags/service_tag.h> <agent/core/election/event.h>)
+        muster_share_headers(muster_standard_headers ${protocol} OPTIONS ${protocol_flags} HEADERS ${common})
+        muster_share_headers(muster_glue_headers ${glue} OPTIONS ${glue_flags} HEADERS ${common} <filesystem> <mutex>
+            <thread> <agent/features/history/change.h> <agent/frontends/api/protocol/command.h>)
     elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
         # Most of an idle agent's RSS is code, so inlining may enlarge a batch by 10% instead of g++'s 40%.
         target_compile_options(muster_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=10>)

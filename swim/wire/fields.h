@@ -230,7 +230,9 @@ public:
 private:
     static constexpr auto sorted = [] {
         auto rows = std::to_array(Table);
-        std::ranges::sort(rows, [](const auto& a, const auto& b) { return a.name < b.name; });
+        // NOLINTNEXTLINE(modernize-use-ranges): clang would check its concepts for each table
+        std::sort(rows.begin(), rows.end(),
+                  [](const auto& a, const auto& b) { return a.name < b.name; });
         return rows;
     }();
 
