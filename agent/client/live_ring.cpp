@@ -25,12 +25,14 @@ constexpr auto fast_poll_interval = std::chrono::seconds(1);
 constexpr auto restart_grace = std::chrono::seconds(3);
 // Without its agent, this host soon fails and the others take its keys. A restart is quicker.
 constexpr auto max_absence = std::chrono::seconds(5);
+// Short enough to find an agent that returns within that time.
+constexpr auto max_backoff = std::chrono::milliseconds(250);
 
 }  // namespace
 
 struct LiveRing::Parts {
     Parts(std::string ring, const Options& options)
-        : name(std::move(ring)), timeout(options.patience), connection(options) {}
+        : name(std::move(ring)), timeout(options.patience), connection(options, max_backoff) {}
     ~Parts() {
         connection.stop();
         if (thread.joinable())

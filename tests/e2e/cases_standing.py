@@ -1,5 +1,6 @@
 """A host acts only while its cluster counts it, and a reboot never takes it out (docs/internals/start.md)."""
 import signal
+import time
 from pathlib import Path
 
 from cases_clients import muster
@@ -118,3 +119,17 @@ def the_clients_keep_their_keys_through_a_restart_and_drop_them_without_the_agen
         check_equal(muster_mine(agent), 4, "the answer of muster_mine")
         agent.start()
         wait_until(lambda: live.now().fingerprint == both.fingerprint, 60, "the ring after the agent's return")
+
+
+@case(budget=90, needs="muster")
+def a_live_ring_finds_an_agent_that_returns_shortly_before_the_limit(run):
+    agent = run.cluster().add("muster").start()
+    with muster.LiveRing(path=agent.socket) as live:
+        wait_until(lambda: live.now().is_mine("key"), 30, "the ring")
+        before, stopped_at = live.now(), time.monotonic()
+        agent.kill()
+        time.sleep(3.3)  # a backoff that kept doubling would next try after 5 s
+        agent.start()
+        was_in_time = time.monotonic() - stopped_at < 4
+        changed = live.changed(before, 3)
+        check(changed is None or not was_in_time, "the ring has dropped this host")
