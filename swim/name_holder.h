@@ -14,6 +14,9 @@ struct NameHolder {
     Endpoint address;
     // When this node concluded that the name was free. It is nullopt while the name is held.
     std::optional<TimePoint> released_at;
+    // The peer lists a failed host there, although another has accepted this node's address. That
+    // peer has probably missed this node's move.
+    bool is_outdated = false;
 };
 
 }  // namespace muster::swim

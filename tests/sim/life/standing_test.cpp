@@ -91,6 +91,26 @@ TEST_CASE("Standing: a host that is rebuilt at a new address owns no key until i
     CHECK(sim.run_until([&] { return owns_keys(sim, host); }, 30s));
 }
 
+TEST_CASE("Standing: a peer that has missed a host's move does not take its keys away") {
+    Sim sim{GENERATE(from_range(seeds(3))), life_options()};
+    Fleet fleet(sim, Credentials::Invitations, 3);
+    const HostId host = fleet.hosts()[1];
+    const HostId stale = fleet.hosts()[2];
+    sim.run_for(10s);
+    sim.cut_off(stale);
+    REQUIRE(sim.run_until([&] { return sim.sees(stale, host, Status::Failed); }, 1min));
+    sim.kill(host);
+    sim.move(host);
+    sim.boot(host);
+    sim.run_for(15s);
+    sim.restart(host);  // it now no longer knows its first address
+    sim.run_for(15s);
+    REQUIRE(owns_keys(sim, host));
+    sim.heal();
+    sim.join(host, {stale});
+    CHECK_FALSE(sim.run_until([&] { return !owns_keys(sim, host); }, 1min));
+}
+
 TEST_CASE("Standing: a twin owns no key, and the original keeps its own") {
     const bool has_disk = GENERATE(false, true);
     Sim sim{GENERATE(from_range(seeds(2))), life_options()};
