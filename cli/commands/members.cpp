@@ -106,6 +106,11 @@ struct ListMembers final : Command {
         Result<api::MembersReply> reply = context.request(commands::members_at, request);
         if (reply && reply->past.downtime)
             context.warn(downtime_text(*reply->past.downtime));
+        if (reply && reply->past.starting.value_or(false)) {
+            context.warn(
+                "this agent was starting at that time, and had not reached its cluster yet. It "
+                "did not know which of the other members were alive.");
+        }
         if (reply) {
             std::erase_if(reply->members, [&](const api::MemberInfo& member) {
                 return !compiled->matches(member.name, member.status.text, member.tags) &&

@@ -136,6 +136,16 @@ def crash_and_restart(agent, other, members=3) -> tuple[str, list[Sample]]:
     return gap, [*samples, sample(agent, "after the restart", failed=[other], members=members)]
 
 
+def check_starting(browser, agent, at, is_starting):
+    """Checks whether the CLI and the page say that the agent was starting."""
+    members, ring = agent.cli("members", "--at", at), agent.cli("ring", "show", "--at", at)
+    show(browser, agent, at)
+    wait_until(lambda: browser.tile("Ring") != "unknown", 30, "the ring")
+    texts = (members.stderr, ring.stdout, browser.text("#past-starting"), browser.text("#ring"))
+    check_equal(["was starting" in text for text in texts], [is_starting] * 4, f"the notes at {at}: {texts}")
+    check("no owner" not in browser.text("#ring"), browser.text("#ring"))
+
+
 def check_crash_is_noted(browser, agent, gap):
     show(browser, agent, gap)
     check("This agent may not have been running" in browser.text("#past-downtime"), browser.text("#past"))
@@ -252,7 +262,35 @@ def the_past_agrees_with_an_agent_that_was_looking_for_its_cluster(run):
     browser = run.closing(Browser())
     show(browser, agent, at)
     expect(lambda: (browser.statuses(), browser.texts(".arc")), (statuses, []), "the page")
+    check_starting(browser, agent, at, True)
+    check_starting(browser, agent, str(last_change(agent, "start")["seq"]), True)
+    check_starting(browser, agent, after.at, False)
     compare(browser, agent, [after])
+
+
+@case(budget=180, needs="muster")
+def the_past_agrees_with_an_agent_that_starts_after_a_leave(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1", data=True).start()
+    peer, down = (cluster.add("muster", name).start(agent) for name in ("n2", "n3"))
+    sample(agent, "at first")
+    down.kill()
+    before = sample(agent, "before the leave", failed=[down])
+    agent.leave()
+    peer.send_signal(signal.SIGSTOP)  # it must not contact the agent
+    agent.start()
+    # A time from the history does not depend on the machine's load. The agent looks for its cluster for 10 s.
+    at_ms = time_ms(last_change(agent, "start")) + 3000
+    at = datetime.fromtimestamp(at_ms / 1000, timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    wait_until(lambda: time.time() * 1000 > at_ms, 30, at)
+    alone = {"n1": "alive"}
+    check_equal(statuses_in(ask(agent, "v1/members")), alone, "the live view")
+    check_equal(statuses_in(agent.json("members", "--at", at)), alone, "members --at")
+    browser = run.closing(Browser())
+    check_starting(browser, agent, at, True)
+    expect(browser.statuses, alone, "the page")
+    check_starting(browser, agent, before.at, False)
+    expect(browser.statuses, before.statuses, "the page before the leave")
 
 
 @case(budget=120, needs="muster")

@@ -17,6 +17,7 @@ enum class NoteKind : std::uint8_t {
     Stopped,   // the agent has exited without a crash
     Looked,    // it is no longer looking for its cluster (is_looking())
     Resumed,   // it was frozen for `stall`, until now
+    Unlisted,  // it is looking, and lists no member of its previous run, as after `muster leave`
 };
 
 struct Note {

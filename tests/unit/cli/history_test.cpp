@@ -264,6 +264,23 @@ TEST_CASE("members --at: shows a past member list as text and JSON") {
                Contains("write .* for any text"));
 }
 
+TEST_CASE("members --at, ring show --at: say if the agent was starting") {
+    const bool is_starting = GENERATE(false, true);
+    Agent agent;
+    QueryRecorder recorder(agent);
+    recorder.view->is_starting = is_starting;
+    agent.start();
+    CHECK(muster_at(agent, {"members", "--at", "9"}).errors.contains("was starting") ==
+          is_starting);
+    CHECK(muster_at(agent, {"ring", "show", "--at", "9"}).output.contains("was starting") ==
+          is_starting);
+    for (const Outcome& json : {muster_at(agent, {"members", "--at", "9", "--json"}),
+                                muster_at(agent, {"ring", "show", "--at", "9", "--json"})}) {
+        CHECK(json.status == ExitStatus::Done);
+        CHECK(json.output.contains(is_starting ? R"("starting":true)" : "starting") == is_starting);
+    }
+}
+
 TEST_CASE("members --at: an invalid or trimmed time is an error") {
     Agent agent;
     QueryRecorder recorder(agent);

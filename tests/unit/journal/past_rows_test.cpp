@@ -168,6 +168,64 @@ TEST_CASE_METHOD(PastJournal, "JournalDb: an agent that is looking has no peers 
     CHECK(leader_of(after(later)) == "peer/1");
 }
 
+TEST_CASE_METHOD(PastJournal, "JournalDb: an agent is starting only while it is looking") {
+    start(100);
+    note(100, {NoteKind::Looked});
+    const std::uint64_t joined = add(100, Kind::MemberJoin, "self");
+    const std::uint64_t restarted = start(200);
+    const std::uint64_t early = add(201, Kind::UserEvent, "deploy");
+    note(204, {NoteKind::Looked});
+    const std::uint64_t late = add(205, Kind::UserEvent, "deploy");
+    start(300);  // its next note is lost
+
+    for (const std::int64_t seconds : {200, 203, 309})
+        CHECK(at(seconds).is_starting);
+    for (const std::int64_t seconds : {101, 199, 204, 310})
+        CHECK_FALSE(at(seconds).is_starting);
+    CHECK(after(restarted).is_starting);
+    CHECK(after(early).is_starting);
+    CHECK_FALSE(after(joined).is_starting);
+    CHECK_FALSE(after(late).is_starting);
+}
+
+TEST_CASE_METHOD(PastJournal, "JournalDb: a past view omits the members that a run did not list") {
+    const auto list_of = [](const history::PastSnapshot& past) {
+        std::string text;
+        for (const auto& [name, member] : past.members)
+            text += name + "=" + history::to_string(member.state) + " ";
+        return text;
+    };
+    start(100);
+    note(100, {NoteKind::Looked});
+    for (const char* name : {"self", "peer", "stranger"})
+        add(100, Kind::MemberJoin, name);
+    add(110, Kind::MemberFailed, "down");
+    const std::uint64_t restarted = start(200);
+    const bool is_unlisted = GENERATE(false, true);
+    if (is_unlisted)
+        note(200, {NoteKind::Unlisted});
+    add(202, Kind::MemberJoin, "new");
+    note(204, {NoteKind::Looked});
+    add(210, is_unlisted ? Kind::MemberReap : Kind::MemberFailed, "stranger", 0,
+        history::cause_restart);
+    add(212, Kind::MemberReap, "down", 0, "reaped");
+    start(300);
+
+    const std::string before = "down=failed peer=alive self=alive stranger=alive ";
+    CHECK(list_of(at(199)) == before);
+    CHECK(at(203).is_starting);
+    CHECK_FALSE(at(205).is_starting);
+    if (is_unlisted) {
+        CHECK(list_of(at(203)) == "new=alive self=alive ");
+        CHECK(list_of(at(205)) == "down=failed new=alive peer=alive self=alive ");
+        CHECK(list_of(after(restarted)) == before);  // a watch builds on this
+        CHECK(list_of(at(301)) == "new=failed peer=failed self=alive ");
+    } else {
+        CHECK(list_of(at(203)) == "down=failed new=alive peer=failed self=alive stranger=failed ");
+        CHECK(list_of(at(205)) == "down=failed new=alive peer=alive self=alive stranger=failed ");
+    }
+}
+
 TEST_CASE_METHOD(PastJournal, "JournalDb: a stall is a downtime") {
     start(100);
     note(110, {NoteKind::Leader, "a", 1});

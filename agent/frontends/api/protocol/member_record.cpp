@@ -59,7 +59,7 @@ void write_past_members(format::Encoder& encoder, std::span<const MemberRecord> 
         }
     };
     encoder.begin_body((encoder.extended() ? 2U : 1U) + (past.downtime ? 1U : 0U) +
-                       (past.leader ? 1U : 0U));
+                       (past.leader ? 1U : 0U) + (past.starting ? 1U : 0U));
     optional_field("Downtime", past.downtime);
     if (encoder.extended())
         encoder.uint_field("Index", seq);
@@ -69,6 +69,7 @@ void write_past_members(format::Encoder& encoder, std::span<const MemberRecord> 
     for (const MemberRecord& member : members)
         write_member(encoder, member);
     encoder.end_list();
+    optional_field("Starting", past.starting);
     encoder.end_body();
 }
 

@@ -85,6 +85,7 @@ void MembersReply::read(RecordReader& reader) {
     read_value(reader, "Members", members);
     read_value(reader, "Leader", past.leader);
     read_value(reader, "Downtime", past.downtime);
+    read_value(reader, "Starting", past.starting);
 }
 
 std::vector<const MemberInfo*> by_name(const std::vector<MemberInfo>& members) {
@@ -108,6 +109,8 @@ std::string to_json(const MembersReply& reply) {
             json_field(json, "leader", reply.past.leader);
         if (reply.past.downtime)
             json_field(json, "downtime", reply.past.downtime);
+        if (reply.past.starting)
+            json_field(json, "starting", reply.past.starting);
     });
 }
 

@@ -52,12 +52,14 @@ struct RingReply {
     std::vector<Bytes> leaving = {};
     std::vector<Member> members = {};
     bool approximate = false;  // a past ring differs from the one that was in use
+    bool starting = false;     // a past ring is empty, because the agent was starting
 
     Fields fields() {
         return {{"Ring", "ring", ring},
                 {"Fingerprint", "fingerprint", fingerprint},
                 {"Approximate", "approximate", approximate,
                  Field::OmitIfEmpty | Field::JsonOmitIfEmpty},
+                {"Starting", "starting", starting, Field::OmitIfEmpty | Field::JsonOmitIfEmpty},
                 {"Since", "since", since_ns, Field::Timestamp},
                 {"Algorithm", "algorithm", algorithm},
                 {"Vnodes", "vnodes", vnodes},

@@ -306,6 +306,7 @@ components:
             from: {type: string, format: date-time}
             until: {type: string, format: date-time}
             exact: {type: boolean, description: "False after a crash, which may have happened at any time in the period"}
+        starting: {type: boolean, description: "With `at`: present if the agent was still looking for its cluster, and so did not know which members were alive"}
     Instance:
       type: object
       required: [service, id, member, addr, port, weight, healthy, reason, suspect]
@@ -577,6 +578,7 @@ components:
         ring: {type: string}
         fingerprint: {$ref: "#/components/schemas/Fingerprint"}
         approximate: {type: boolean, description: "Present if a past ring differs from the one that the agent used then"}
+        starting: {type: boolean, description: "Present if a past ring is empty because the agent was still looking for its cluster"}
         since: {type: string, format: date-time, nullable: true, description: "Null for a past ring"}
         algorithm: {type: string}
         vnodes: {type: integer}

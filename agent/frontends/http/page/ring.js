@@ -49,7 +49,7 @@ export function draw() {
     }
     const standing = new Map(members_shown().map((member) => [id_of(member), member]));
     const members = ring.members.map((member) => ({...member, marks: marks(ring, member, standing)}));
-    const key = JSON.stringify([state.past?.seq, ring.ring, ring.fingerprint, ring.approximate, ring.pending, ring.joining, ring.leaving, ring.held_out, members.map((m) => m.marks)]);
+    const key = JSON.stringify([state.past?.seq, ring.ring, ring.fingerprint, ring.approximate, ring.starting, ring.pending, ring.joining, ring.leaving, ring.held_out, members.map((m) => m.marks)]);
     if (key !== drawn) {
         drawn = key;
         place.replaceChildren(...picture(ring, members), ...about_to_move(ring), ...caveat(ring), legend(ring, members), ...apart(ring, members));
@@ -117,6 +117,8 @@ function picture(ring, members) {
     const zones = zones_of(ring);
     const owners = members.filter((each) => each.share > 0)
         .sort((a, b) => zones.indexOf(a.zone) - zones.indexOf(b.zone) || (a.name < b.name ? -1 : 1));
+    if (ring.starting)
+        return [el("p", {class: "quiet"}, "The ring was empty, because this agent was starting.")];
     if (owners.length === 0)
         return [el("p", {class: "quiet"}, "Keys have no owner: this ring has no member with a weight above 0.")];
     const total = owners.reduce((sum, each) => sum + each.share, 0);

@@ -6,7 +6,7 @@ export const state = {
     members: [],        // as they are now
     index: null,        // of that member list
     known: false,       // they have been told once
-    past: null,         // what is looked at instead: {at, is_time, seq, time, members, leader, downtime}, and ring once it has come
+    past: null,         // what is looked at instead: {at, is_time, seq, time, members, leader, downtime, starting}, and ring once it has come
     stale_since: null,  // while the agent does not respond: when it last did, or 0
     trips: new Map(),   // id -> milliseconds, from this agent
     places: new Map(),  // id -> [x, y] on the map, in milliseconds

@@ -14,6 +14,7 @@ import {is_internal, moment, sentence, shown} from "./words.js";
  */
 
 const retry_ms = 2000;
+const starting_note = "This agent was starting, and had not reached its cluster yet. It did not know which of the other members were alive.";
 
 let on_move = () => {};
 let loaded_at = "";     // the `at` that `state.past` belongs to
@@ -99,8 +100,8 @@ async function fetch_at_change(seq, recorded) {
         throw refusal("That change belongs to a different history. The agent has a new journal, or the URL is from another agent.");
     if (!change)
         throw refusal("The history has no such change.");
-    const {members, leader} = await ask(`v1/members?at=${seq}`);
-    return {at: `${change.seq}@${change.time}`, seq: change.seq, time: Date.parse(change.time), members, leader, change};
+    const {members, leader, starting} = await ask(`v1/members?at=${seq}`);
+    return {at: `${change.seq}@${change.time}`, seq: change.seq, time: Date.parse(change.time), members, leader, starting, change};
 }
 
 /**
@@ -120,13 +121,13 @@ async function fetch_at_time(at) {
         throw refusal("That time is in the future.");
     if (reply.refusal)
         throw reply.refusal;
-    const {index: seq, members, leader, downtime} = reply;
+    const {index: seq, members, leader, downtime, starting} = reply;
     if (!Number.isNaN(time) && !/^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$/.test(at))
         return fetch_at_time(timestamp(time));
     const change = await fetch_change(seq);
     if (!change)
         throw refusal("The history has no such change.");
-    return {at, is_time: true, seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, leader, downtime, change};
+    return {at, is_time: true, seq, time: Number.isNaN(time) ? Date.parse(change.time) : time, members, leader, downtime, starting, change};
 }
 
 /**
@@ -290,6 +291,7 @@ export function draw() {
     if (!state.past)
         return;
     set_text(by_id("past-downtime"), state.past.downtime ? describe_downtime(state.past.downtime) : "");
+    set_text(by_id("past-starting"), state.past.starting ? starting_note : "");
     set_text(by_id("past-when"), describe_past());
     by_id("past-earlier").toggleAttribute("disabled", state.past.seq - (state.past.is_time ? 0 : 1) < state.oldest);
 }
