@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from browser import Browser, serving
 from cases_page import VOTER, ask, history
-from cases_views import activate, expect, last_change, query, time_ms
+from cases_views import activate, expect, last_change, query, simulate, time_ms
 from harness.cases import case
 from harness.state import state_of
 from harness.waiting import check, check_equal, holds_for, wait_until
@@ -291,6 +291,37 @@ def the_past_agrees_with_an_agent_that_starts_after_a_leave(run):
     expect(browser.statuses, alone, "the page")
     check_starting(browser, agent, before.at, False)
     expect(browser.statuses, before.statuses, "the page before the leave")
+
+
+@case(budget=180)
+def the_focus_stays_on_a_control_at_the_first_change(run):
+    agent, _ = simulate(run, {f"m{i}": {} for i in range(110)})
+    browser = run.closing(Browser())
+    show(browser, agent, 2)
+
+    def press_enter_on(control):
+        browser.js("document.getElementById(arguments[0]).focus()", control)
+        browser.press("\n")
+
+    def position():
+        browser.driver.execute_async_script("requestAnimationFrame(() => setTimeout(arguments[0]))")  # after a frame
+        return (query(browser)["at"].split("@")[0], browser.focused(),
+                browser.js("return document.getElementById('past-earlier').ariaDisabled"))
+
+    press_enter_on("past-earlier")
+    expect(position, ("1", "past-earlier", "true"), "the first change")
+    browser.press("\n")
+    expect(position, ("1", "past-earlier", "true"), "a step before the first change")
+    press_enter_on("past-later")
+    expect(position, ("2", "past-later", "false"), "the second change")
+
+    def has_listed_all():
+        press_enter_on("history-more")
+        return browser.js("return document.getElementById('history-more').hidden")
+
+    wait_until(lambda: browser.js("return !document.getElementById('history-more').hidden"), 30, "a long history")
+    wait_until(has_listed_all, 30, "the whole history")
+    check(browser.js("return document.activeElement.matches('#changes button')"), f"the focus: {browser.focused()}")
 
 
 @case(budget=120, needs="muster")

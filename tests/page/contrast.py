@@ -32,7 +32,7 @@ const found = [];
 const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
 for (let node = walker.nextNode(); node; node = walker.nextNode()) {
     const element = node.parentElement;
-    if (!node.data.trim() || !element.getClientRects().length || element.closest('noscript, .unseen, option, button:disabled, title'))
+    if (!node.data.trim() || !element.getClientRects().length || element.closest('noscript, .unseen, option, [aria-disabled=true], title'))
         continue;
     const style = getComputedStyle(element);
     const ground = behind(element);

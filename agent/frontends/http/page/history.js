@@ -4,7 +4,7 @@ import {arrange, by_id, coalesced, el, set_text} from "./dom.js";
 import {id_of, state} from "./state.js";
 import {go_to_change, reload as reload_past} from "./time-travel.js";
 import {name_in, navigate, view} from "./view.js";
-import {bind_field} from "./widgets.js";
+import {bind_field, set_hidden} from "./widgets.js";
 import {is_internal, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
 
 const page = 1000;    // changes in one answer, at most
@@ -170,7 +170,8 @@ function draw_list() {
         items.delete(seq);
     arrange(by_id("changes"), part.map(item_of));
     const rest = (state.changes[0]?.seq ?? 0) > state.oldest;
-    by_id("history-more").hidden = some.length <= limit && !rest;
+    set_hidden(by_id("history-more"), some.length <= limit && !rest,
+               by_id("changes").lastElementChild?.querySelector("button") ?? by_id("history-text"));
     set_text(by_id("history-count"), problem ? `Cannot read the history: ${shown(problem)}`
         : `${plural(some.length, "change")}${rest ? " in the history loaded so far" : ""}${some.length > part.length ? `, showing the newest ${part.length}` : ""}`);
 }

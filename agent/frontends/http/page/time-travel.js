@@ -293,5 +293,6 @@ export function draw() {
     set_text(by_id("past-downtime"), state.past.downtime ? describe_downtime(state.past.downtime) : "");
     set_text(by_id("past-starting"), state.past.starting ? starting_note : "");
     set_text(by_id("past-when"), describe_past());
-    by_id("past-earlier").toggleAttribute("disabled", state.past.seq - (state.past.is_time ? 0 : 1) < state.oldest);
+    // A button with the attribute `disabled` would lose the focus. A step before the first change stays there.
+    by_id("past-earlier").setAttribute("aria-disabled", String(state.past.seq - (state.past.is_time ? 0 : 1) < state.oldest));
 }

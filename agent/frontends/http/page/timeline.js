@@ -11,7 +11,7 @@ import {choose_period, position, ticks} from "./time-axis.js";
 import * as slider from "./time-slider.js";
 import {go_to_change, go_to_time} from "./time-travel.js";
 import {view} from "./view.js";
-import {bind_field, member_link, render, target_of} from "./widgets.js";
+import {bind_field, member_link, render, set_hidden, target_of} from "./widgets.js";
 import {moment, plural, sentence} from "./words.js";
 
 /** @typedef {import("./downtimes.js").Downtime} Downtime */
@@ -190,7 +190,7 @@ function draw_axis(shown_period, first, downtimes) {
         ...all.map(({x}) => line(x, "grid-line", 1)),
         ...(state.past ? [line(position(shown_period, state.past.time), "cursor", 2)] : []),
     ]);
-    by_id("timeline-older").hidden = unknown <= 0 || !(state.changes[0]?.seq > state.oldest);
+    set_hidden(by_id("timeline-older"), unknown <= 0 || !(state.changes[0]?.seq > state.oldest), by_id("slider"));
 }
 
 export function draw() {

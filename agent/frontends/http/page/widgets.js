@@ -130,6 +130,18 @@ export function render(parent, children) {
     (candidates[index] ?? candidates.at(-1))?.focus({preventScroll: true});
 }
 
+/**
+ * Hides or shows a control. If it is hidden while it has the focus, `successor` gets the focus.
+ * @param {HTMLElement} control
+ * @param {boolean} hidden
+ * @param {HTMLElement} successor
+ */
+export function set_hidden(control, hidden, successor) {
+    if (hidden && control === document.activeElement)
+        successor.focus({preventScroll: true});
+    control.hidden = hidden;
+}
+
 /** @type {Map<HTMLInputElement, "q" | "status" | "group" | "range" | "events" | "find">} */
 const bound_fields = new Map();
 
