@@ -4,6 +4,7 @@ from cases_page import ask
 from cases_views import activate, choose, expect, expect_rows, simulate
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
+from simulated import PATIENT, SimulatedMembers
 
 
 @case(budget=120)
@@ -21,12 +22,27 @@ def a_typed_tag_selects_the_same_members_as_a_click(run):
     choose(browser, "member-text", "db")
     expect_rows(browser, "a", "b", "c", "d")
     for text, names in (("dc=New York role=db", "a"), ("role=db dc=New York", "a"), ("dc=New role=dbproxy", "b"),
-                        ("dc=New York role=DB", ""), ("alive role=DB", "d"), ("failed", "")):
+                        ("dc=New York role=DB", ""), ("dc=New Y", "a"),
+                        ("alive role=DB", "d"), ("failed", "")):
         choose(browser, "member-text", text)
         expect_rows(browser, *names)
     agent.json("drain", "on")
     choose(browser, "member-text", "drained")
     expect_rows(browser, agent.name)
+
+
+@case(budget=150)
+def a_search_finds_the_members_that_show_its_words(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1", config=PATIENT, data=True, extra=("--voter", "--expect=1")).start()
+    run.closing(SimulatedMembers(agent, cluster.address())).announce(
+        {"a": {"dc": "New York", "role": "db"}, "b": {"dc": "Newark"}, "c": {"old_dc": "New York"}})
+    browser = run.closing(Browser()).open(agent, members=4)
+    for text, names in (("dc=new york", ["a"]), ("dc=New", ["a", "b"]), ("DC=new yo role=db", ["a"]),
+                        ("dc=York", []), ("leader", ["n1"]), ("lead", []), ("Voter", ["n1"]), ("voter role=db", []),
+                        ("this agent", ["n1"]), ("new york", ["a", "c"])):
+        choose(browser, "member-text", text)
+        expect_rows(browser, *names)
 
 
 @case(budget=150, needs="muster")

@@ -62,6 +62,18 @@ export function role_finder() {
 }
 
 /**
+ * @param {Member} member
+ * @returns {string[]} The badge of the member that serves the page, or none.
+ */
+export const self_badge = (member) => (member.name === state.node && !member.name_base64 ? ["this agent"] : []);
+
+/**
+ * @param {Member} member
+ * @returns {string[]} The badges that follow its status.
+ */
+export const status_badges = (member) => [...(member.drained ? ["drained"] : []), ...(member.held_out ? ["held out"] : [])];
+
+/**
  * Returns the tags that the table shows. The services panel presents the others.
  * @param {Member} member
  * @returns {[string, string][]}
@@ -102,18 +114,32 @@ function has_selected_status(member) {
 }
 
 /**
- * Splits the text of the search field into words. A member's tag counts as one word, even if it contains spaces.
- * @param {Member[]} members
+ * @param {Member} member
+ * @returns {string[]} Its tags in the form KEY=VALUE.
+ */
+const tag_texts = (member) => user_tags(member.tags).map((tag) => tag.join("="));
+
+/**
+ * @param {string} text
+ * @param {string} prefix Its case is ignored.
+ * @returns {boolean}
+ */
+const starts_with = (text, prefix) => text.toLowerCase().startsWith(prefix.toLowerCase());
+
+/**
+ * Splits the text of the search field into words. A tag, or its beginning, counts as one word even if it
+ * contains spaces.
+ * @param {Set<string>} all_tags
  * @returns {string[]}
  */
-function search_words(members) {
-    let rest = view.q.trim();
-    const tags = /\s/.test(rest) ? members.flatMap((member) => user_tags(member.tags).map((tag) => tag.join("="))) : [];
-    const longest_first = [...new Set(tags)].filter((tag) => /\s/.test(tag)).sort((a, b) => b.length - a.length);
-    const begins_rest = (/** @type {string} */ tag) => rest.startsWith(tag) && !rest.charAt(tag.length).trim();
+function search_words(all_tags) {
+    const with_spaces = [...all_tags].filter((tag) => /\s/.test(tag));
+    const begins_tag = (/** @type {string} */ text) => text.includes("=") && with_spaces.some((tag) => starts_with(tag, text));
     const words = [];
+    let rest = view.q.trim();
     while (rest) {
-        const word = longest_first.find(begins_rest) ?? rest.split(/\s/, 1)[0];
+        const candidates = [...rest.matchAll(/\S+/g)].map((match) => rest.slice(0, match.index + match[0].length));
+        const word = candidates.findLast(begins_tag) ?? candidates[0];
         words.push(word);
         rest = rest.slice(word.length).trimStart();
     }
@@ -121,18 +147,32 @@ function search_words(members) {
 }
 
 /**
- * A word of the form KEY=VALUE must be a whole tag, as if the user had clicked that tag. A status must be
- * whole too.
- * @param {Member} member
- * @param {string[]} tags
- * @param {string} word
- * @returns {boolean}
+ * Returns a function that tests whether a member matches every word of the search field.
+ *
+ * A word of the form KEY=VALUE that is some member's tag selects that tag, as a click on it does. Otherwise it
+ * selects the tags that begin with it. A word of a status or a badge must be whole.
+ * @param {Member[]} members
+ * @returns {(member: Member) => boolean}
  */
-function has_word(member, tags, word) {
-    const texts = [member.name, address(member), ...(word.includes("=") ? [] : tags)];
-    const statuses = [member.status, ...(member.drained ? ["drained"] : [])];
-    return tags.includes(word) || statuses.includes(word.toLowerCase()) ||
-        texts.some((text) => text.toLowerCase().includes(word.toLowerCase()));
+function search_filter(members) {
+    if (!view.q.trim())
+        return () => true;
+    const all_tags = new Set(members.flatMap(tag_texts));
+    const words = search_words(all_tags);
+    const roles_of = role_finder();
+    return (member) => {
+        const tags = tag_texts(member);
+        const labels = [member.status, ...roles_of(member), ...self_badge(member), failing_text(member), ...status_badges(member)]
+            .flatMap((label) => label.toLowerCase().split(" "));
+        return words.every((word) => {
+            const contains_word = (/** @type {string} */ text) => text.toLowerCase().includes(word.toLowerCase());
+            if ([member.name, address(member)].some(contains_word) || labels.includes(word.toLowerCase()))
+                return true;
+            if (!word.includes("="))
+                return tags.some(contains_word);
+            return all_tags.has(word) ? tags.includes(word) : tags.some((tag) => starts_with(tag, word));
+        });
+    };
 }
 
 /**
@@ -141,7 +181,7 @@ function has_word(member, tags, word) {
  * @returns {Member[]}
  */
 export function matching_members(members) {
-    const words = search_words(members);
+    const matches_search = search_filter(members);
     return members.filter((member) => {
         if (!has_selected_status(member) || [...view.tags].some(([key, value]) => tag_value(member, key) !== value))
             return false;
@@ -149,8 +189,7 @@ export function matching_members(members) {
         const has_extra = !state.past && extra_instances.has(`${view.service} ${id_of(member)}`);
         if (view.service && !has_extra && !tags.some(([key, value]) => is_service_tag(key, value) && key.split(".")[1] === view.service))
             return false;
-        const texts = tags.map((tag) => tag.join("="));
-        return words.every((word) => has_word(member, texts, word));
+        return matches_search(member);
     });
 }
 

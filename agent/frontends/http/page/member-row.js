@@ -1,6 +1,7 @@
 // One row of the member table. A row is updated in place, so the focus and selected text survive a redraw.
 import {el, set_text} from "./dom.js";
-import {state, time_shown} from "./state.js";
+import {self_badge, status_badges} from "./member-list.js";
+import {time_shown} from "./state.js";
 import {url_of, view} from "./view.js";
 import {badge, member_link, render, tag_button} from "./widgets.js";
 import {duration, milliseconds, moment, status_of} from "./words.js";
@@ -46,15 +47,14 @@ export class MemberRow {
     update(entry, roles, exact_failures) {
         const {member} = entry;
         const {trip, failures, since, addr} = this.#cells;
-        const is_self = member.name === state.node && !member.name_base64;
         this.element.dataset.status = member.status;
         this.element.toggleAttribute("data-failing", entry.failing !== "");
         this.element.setAttribute("aria-current", String(entry.id === view.member));
         this.link.setAttribute("href", url_of({member: entry.id}));
-        render(this.#roles, [...roles, ...(is_self ? ["this agent"] : [])].map(badge));
+        render(this.#roles, [...roles, ...self_badge(member)].map(badge));
         render(this.#notes, [
             ...(entry.failing ? [el("span", {class: "badge failing"}, entry.failing)] : []),
-            ...[...(member.drained ? ["drained"] : []), ...(member.held_out ? ["held out"] : [])].map(badge),
+            ...status_badges(member).map(badge),
         ]);
         set_text(this.#sign, entry.failing && member.status === "alive" ? "!" : status_of(member.status).sign);
         set_text(this.#status, member.status);
