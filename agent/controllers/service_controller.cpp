@@ -33,6 +33,7 @@ std::vector<api::InstanceInfo> ServiceController::local_instances() const {
         info.tags = node.tags();
         info.set_description(monitor_.instances().description_of(entry));
         info.extra = node.feature<Publication>().announcer().wanted().is_extra(name);
+        info.drained = monitor_.instances().is_drained(name);
         info.check = check_info(entry);
     }
     return all;

@@ -1,5 +1,6 @@
 """How the member table shows failing instances and long tags."""
 from browser import Browser, serving
+from cases_page import ask
 from cases_views import activate, choose, expect, expect_rows, query, simulate
 from contrast import faint
 from harness import services
@@ -33,10 +34,19 @@ def a_member_with_a_failing_instance_stands_out_and_one_with_a_drained_instance_
         check_equal(faint(browser)[1], [], f"text that is too faint in the {scheme} theme")
 
     check_equal(host.cli("service", "drain", "web").returncode, 0, "the exit code of service drain")
-    expect_status("down", "down", "! alive 1 instance failing")
+    expect_status("down", "drained", "! alive db failing")
+    check_equal(browser.texts('.instances [data-mood="bad"] .health'), ["down"], "the instances in red")
+    check_equal([(each["reason"], each.get("drained")) for each in ask(first, "v1/services")["instances"]],
+                [("down", None), ("down", True)], "the agent's reply")
+    choose(browser, "member-text", "failing")
+    expect_rows(browser, "n2")
+    choose(browser, "member-text", "")
     services.report(host, "db", True)
-    expect_status("healthy", "down", "● alive")
+    expect_status("healthy", "drained", "● alive")
     expect_rows(browser, "n1", "n2")
+    services.report(host, "web", False)
+    check_equal(host.cli("service", "undrain", "web").returncode, 0, "the exit code of service undrain")
+    expect_status("healthy", "down", "! alive web failing")
     check_equal(host.cli("drain", "on").returncode, 0, "the exit code of drain on")
     expect_status("drained", "drained", "● alive drained")
     browser.check_sound()

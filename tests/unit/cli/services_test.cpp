@@ -1,5 +1,6 @@
 // `muster services`, `muster pick` and `muster service`, against a fake agent. The commands that
 // keep running are tested in tests/e2e/cases_service_commands.py.
+#include "agent/features/services/marks.h"
 #include "cli/commands/services/incomplete.h"
 #include "tests/unit/cli/agent.h"
 
@@ -44,6 +45,18 @@ TEST_CASE("services: lists and filters instances, and escapes member names") {
     const std::string json = muster_at(agent, {"services", "db", "--format", "json"}).output;
     CHECK_THAT(json, Contains(R"("healthy":false,"reason":"down")"));
     CHECK(muster_at(agent, {"--format", "json", "services", "db"}).output == json);
+}
+
+TEST_CASE("services: JSON tells a drained instance from one that fails its check") {
+    Agent agent;
+    const Bytes counter = "1" + services::encode_mark(services::Mark::Drained, {"web", ""});
+    agent.backend.add("a", "10.0.0.3:7946",
+                      {{"svc.web", "80/down"}, {"svc.db", "5432/down"}, {"muster.svc", counter}});
+    agent.start();
+    CHECK_THAT(muster_at(agent, {"services", "web", "--json"}).output,
+               Contains(R"("reason":"down")") && Contains(R"("drained":true)"));
+    CHECK_THAT(muster_at(agent, {"services", "db", "--json"}).output,
+               Contains(R"("reason":"down")") && !Contains("drained"));
 }
 
 TEST_CASE("services: before the agent has joined, only --local succeeds and no file is written") {

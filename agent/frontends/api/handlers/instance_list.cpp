@@ -37,9 +37,11 @@ const std::optional<Result<SharedBytes>>& InstanceList::advance() {
     }
     const std::size_t limit = body_->size() + instance_bytes_per_step;
     while (written_ < selected_.size() && body_->size() < limit) {
-        const services::Instance instance = catalog_->instance(selected_[written_++]);
+        const services::Catalog::Ref ref = selected_[written_++];
+        const services::Instance instance = catalog_->instance(ref);
         InstanceInfo info = InstanceInfo::of(instance);
         info.tags = *instance.tags;
+        info.drained = catalog_->is_drained(ref);
         write_value({*encoder_}, info);
     }
     if (written_ == selected_.size())

@@ -38,6 +38,7 @@ struct InstanceInfo {
     bool undescribed = false;  // its description has not arrived, so those fields are empty
     bool backup = false;       // it is healthy, but `prefer_tag` selects other instances
     bool reserve = false;      // it counts as healthy only if no other instance matches
+    bool drained = false;      // by `service-drain`, not with the whole host
 
     Fields fields() {
         return {{"Service", "service", service},
@@ -61,12 +62,13 @@ struct InstanceInfo {
                 {"Extra", "extra", extra, Field::OmitIfEmpty},
                 {"Undescribed", "undescribed", undescribed, Field::OmitIfEmpty},
                 {"Backup", "backup", backup, Field::OmitIfEmpty},
-                {"Reserve", "reserve", reserve, Field::OmitIfEmpty}};
+                {"Reserve", "reserve", reserve, Field::OmitIfEmpty},
+                {"Drained", "drained", drained, Field::OmitIfEmpty | Field::JsonOmitIfEmpty}};
     }
     // Checks the names, the address and the numbers. In a decoded reply they are therefore safe to
     // write into a configuration file. The member's name, its tags and the description are not.
     Result<void> validate() const;
-    // Returns the record of an instance, without `tags` and `check`.
+    // Returns the record of an instance, without `tags`, `check` and `drained`.
     static InstanceInfo of(const services::Instance& instance);
     void set_description(services::Description description);
     services::Tier tier() const;

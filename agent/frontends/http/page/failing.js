@@ -1,6 +1,5 @@
 // Finds the members that have a failing instance, which is one whose check is down. Does not touch the document.
 import {id_of, state} from "./state.js";
-import {drained_instance_count} from "./tags.js";
 import {plural, shown} from "./words.js";
 
 /** @typedef {import("./types.js").Member} Member */
@@ -9,7 +8,7 @@ import {plural, shown} from "./words.js";
 const max_name_length = 16;
 
 /**
- * The names of the instances that are reported as down, by the member's ID.
+ * The names of the failing instances, by the member's ID.
  * @type {Map<string, string[]>}
  */
 let down = new Map();
@@ -17,7 +16,7 @@ let down = new Map();
 /** @param {import("./types.js").Instance[]} instances */
 export function set_instances(instances) {
     down = new Map();
-    for (const instance of instances.filter((each) => each.reason === "down")) {
+    for (const instance of instances.filter((each) => each.reason === "down" && !each.drained)) {
         const id = id_of(instance, "member");
         down.set(id, [...(down.get(id) ?? []), instance.id ? `${instance.service}.${instance.id}` : instance.service]);
     }
@@ -31,9 +30,7 @@ export function set_instances(instances) {
  */
 export function failing_text(member) {
     const names = state.past ? undefined : down.get(id_of(member));
-    // A drained instance is also reported as down. Its mark has only a hash of its name, so the marks are counted.
-    const count = names ? names.length - drained_instance_count(member.tags) : 0;
-    if (!names || count <= 0)
+    if (!names)
         return "";
-    return `${names.length === 1 && names[0].length <= max_name_length ? shown(names[0]) : plural(count, "instance")} failing`;
+    return `${names.length === 1 && names[0].length <= max_name_length ? shown(names[0]) : plural(names.length, "instance")} failing`;
 }

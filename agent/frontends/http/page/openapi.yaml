@@ -331,6 +331,7 @@ components:
         undescribed: {type: boolean, description: "Its tags and meta have not arrived"}
         backup: {type: boolean, description: "It is healthy, but prefer_tag selects other instances"}
         reserve: {type: boolean, description: "It counts as healthy only if no other instance matches"}
+        drained: {type: boolean, description: "Present if the instance itself is drained, which has the reason `down`"}
     Services:
       type: object
       required: [index, instances]

@@ -70,25 +70,32 @@ export async function follow(on_change) {
 export const instances_on = (id) => (state.past ? [] : (catalog?.instances ?? []).filter((each) => id_of(each, "member") === id));
 
 /**
+ * The agent reports an instance that was drained on its own as down.
+ * @param {Instance} instance
+ * @returns {string}
+ */
+const reason_of = ({reason, drained}) => (drained && reason === "down" ? "drained" : (reason ?? "unhealthy"));
+
+/**
  * Returns "healthy", or the reason why the instance is not.
  * @param {Instance} instance
  * @returns {string}
  */
-export function health_of({healthy, suspect, reason}) {
-    if (healthy)
-        return suspect ? "suspect" : "healthy";
-    return shown(reason ?? "unhealthy").replace("-", " ");
+export function health_of(instance) {
+    if (instance.healthy)
+        return instance.suspect ? "suspect" : "healthy";
+    return shown(reason_of(instance)).replace("-", " ");
 }
 
 /**
  * @param {Instance} instance
  * @returns {"good" | "doubt" | "bad"}
  */
-function mood_of({healthy, suspect, reason}) {
-    if (healthy)
-        return suspect ? "doubt" : "good";
+function mood_of(instance) {
+    if (instance.healthy)
+        return instance.suspect ? "doubt" : "good";
     // An operator causes these states on purpose.
-    return ["drained", "leaving", "zero-weight", "no-port"].includes(reason ?? "") ? "doubt" : "bad";
+    return ["drained", "leaving", "zero-weight", "no-port"].includes(reason_of(instance)) ? "doubt" : "bad";
 }
 
 const moods = {bad: {rank: 0, sign: "✕"}, doubt: {rank: 1, sign: "!"}, good: {rank: 2, sign: "●"}};

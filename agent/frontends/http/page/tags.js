@@ -37,14 +37,6 @@ export function user_tags(tags) {
 // Returns true for a tag of the form svc.NAME[.ID]=PORT/STATE[/...], which announces an instance of a service.
 export const is_service_tag = (key, value) => /^svc(\.[a-z0-9-]+){1,2}$/.test(key) && /^\d+\/(up|down)(\/|$)/.test(value);
 
-/**
- * Returns how many of a member's instances are drained on their own. Each has a mark that starts with "/" (see
- * agent/features/services/marks.h).
- * @param {Object<string, string>} tags
- * @returns {number}
- */
-export const drained_instance_count = (tags) => (tags[service_counter] ?? "").split("/").length - 1;
-
 export const is_drained = (tags) => decode(tags).drained;
 
 // Decodes the reserved tag. `voter` is null unless the member runs with --voter.

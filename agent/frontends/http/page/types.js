@@ -47,6 +47,7 @@
  * @property {?string} reason
  * @property {boolean} suspect
  * @property {boolean} extra
+ * @property {boolean} [drained] The instance itself is drained. Its `reason` is then "down".
  * @property {?string[]} instance_tags
  * @property {?Object<string, string>} meta
  */
