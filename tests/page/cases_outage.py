@@ -11,6 +11,7 @@ from harness.cases import case
 from harness.peer import Peer
 from harness.waiting import check, check_equal, holds_for, wait_until
 from simulated import PATIENT, SimulatedMembers
+from starvation import Starvation
 
 # Returns true if the element is inside the window, and nothing covers its top left corner.
 IN_VIEW = """
@@ -25,6 +26,14 @@ field.value = field.placeholder;
 const fits = field.scrollWidth <= field.clientWidth;
 field.value = '';
 return fits;
+"""
+
+# Records each later text of the header's status in `statuses`.
+RECORD_STATUSES = """
+window.statuses = [];
+const status = document.getElementById('connection');
+new MutationObserver(() => statuses.push(status.textContent))
+    .observe(status, {childList: true, characterData: true, subtree: true});
 """
 
 
@@ -170,15 +179,20 @@ def a_small_window_shows_the_whole_time_and_the_banners_leave_most_of_it_free(ru
     check(browser.js("return document.getElementById('banners').offsetHeight") < 568 / 2, "the banners are too high")
 
 
-@case(budget=240, needs="muster")
-def six_windows_of_one_browser_stay_live(run):
-    cluster = run.cluster()
-    agent = serving(cluster, "n1").start()
+def open_six_windows(run, agent):
     browser = run.closing(Browser())
     browser.open(agent, members=1)
     for _ in range(5):
         browser.driver.switch_to.new_window("window")
         browser.open(agent, members=1)
+    return browser
+
+
+@case(budget=240, needs="muster")
+def six_windows_of_one_browser_stay_live(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1").start()
+    browser = open_six_windows(run, agent)
     cluster.add("muster", "late").start(agent)
 
     def all_are_live():
@@ -193,3 +207,26 @@ def six_windows_of_one_browser_stay_live(run):
         browser.driver.switch_to.window(window)
         wait_until(lambda: "late" in browser.rows() and "late joined" in browser.texts("#changes .what > bdi"), 30,
                    "the new member")
+
+
+@case(budget=360)
+def six_windows_stay_live_while_the_browser_is_short_of_cpu(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "n1", config=PATIENT).start()
+    browser = open_six_windows(run, agent)
+
+    def in_each_window(read):
+        results = []
+        for window in browser.driver.window_handles:
+            browser.driver.switch_to.window(window)
+            results.append(read())
+        return results
+
+    in_each_window(lambda: browser.js(RECORD_STATUSES))
+    starvation = run.closing(Starvation(browser))
+    run.closing(SimulatedMembers(agent, cluster.address())).announce({"late": {}})
+    wait_until(lambda: starvation.pauses >= 15, 90, "a shortage that outlasts the timeout of a request")
+    starvation.close()
+    wait_until(lambda: all(in_each_window(lambda: "late" in browser.rows())), 60, "the new member")
+    check_equal(in_each_window(lambda: browser.js("return statuses")), [[]] * 6, "the changes of the status")
+    check_equal(in_each_window(lambda: browser.text("#connection")), ["✓ Live"] * 6, "the status")

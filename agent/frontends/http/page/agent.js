@@ -12,15 +12,27 @@ function note_time(response) {
         offset = Math.abs(behind) > seconds_of_doubt * 1000 ? behind : 0;
 }
 
+const tick_ms = 100;
+
 // What it answers; an Error in its own words. `aborted` ends it early.
 export async function ask(path, {patience = 10, aborted = null} = {}) {
-    const signals = [AbortSignal.timeout(patience * 1000)];
-    if (aborted)
-        signals.push(aborted);
+    // The timeout counts ticks instead of the clock's time. A browser that is short of CPU misses ticks, so its
+    // own delay does not pass for the agent's.
+    const timeout = new AbortController();
+    let ticks_left = (patience * 1000) / tick_ms;
+    const timer = setInterval(() => --ticks_left <= 0 && timeout.abort(), tick_ms);
+    try {
+        return await fetch_json(path, AbortSignal.any(aborted ? [timeout.signal, aborted] : [timeout.signal]));
+    } finally {
+        clearInterval(timer);
+    }
+}
+
+async function fetch_json(path, signal) {
     const unreachable = () => {
         throw Object.assign(new Error("the agent does not respond"), {unreachable: true});
     };
-    const response = await fetch(path, {signal: AbortSignal.any(signals), cache: "no-store"}).catch(unreachable);
+    const response = await fetch(path, {signal, cache: "no-store"}).catch(unreachable);
     note_time(response);
     // A proxy in front of a stopped agent does not respond in JSON.
     const body = await response.json().catch(unreachable);
