@@ -208,6 +208,10 @@ bool Scheduler::has_service_event(const std::string& hook, const Bytes& member) 
 
 void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
     self_ = self;
+    // Failing hooks that reload the agent must not cause each other's attempts without end.
+    const bool is_retrying =
+        std::ranges::any_of(running_, [](const auto& run) { return run.second.is_extra; }) ||
+        std::ranges::any_of(hooks_, [](const auto& hook) { return hook->on_trial != 0; });
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {
         known_hooks_.insert(spec.name);
@@ -218,10 +222,13 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
             continue;
         }
         hooks.push_back(std::move(*found));
+        const bool is_changed = !(hooks.back()->queue.spec() == spec);
         // The hook or its script may have been fixed, so try it at once.
-        hooks.back()->breaker.end_pause();
-        hooks.back()->queue.advance_retries();
-        if (!(hooks.back()->queue.spec() == spec)) {
+        if (is_changed || !is_retrying) {
+            hooks.back()->breaker.end_pause();
+            hooks.back()->queue.advance_retries();
+        }
+        if (is_changed) {
             hooks.back()->breaker = CircuitBreaker();
             hooks.back()->on_trial = 0;
             hooks.back()->queue.set_spec(spec);

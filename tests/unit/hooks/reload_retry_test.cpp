@@ -63,6 +63,43 @@ TEST_CASE("Scheduler: reloads do not pause a hook, and give a paused one its tri
     CHECK(script.status("h").waiting == 0);
 }
 
+TEST_CASE("Scheduler: failing hooks that reload the agent do not retry each other without end") {
+    const std::vector specs{hook("a"), hook("b")};
+    SchedulerScript script(specs);
+    const std::uint64_t events = GENERATE(1U, 2U, 5U);  // five pause both hooks
+    for (std::uint64_t seq = 1; seq <= events; ++seq) {
+        script.add("a", seq, Kind::UserEvent, "e" + std::to_string(seq));
+        script.add("b", seq, Kind::UserEvent, "e" + std::to_string(seq));
+    }
+    // Each run reloads, and then fails. No time passes, so only reloads can cause a retry.
+    const auto run_all = [&] {
+        std::vector<std::string> running = script.tick();
+        std::size_t runs = 0;
+        for (; !running.empty() && runs < 1000; ++runs) {
+            script.configure(specs);
+            script.fails(running.front());
+            running.erase(running.begin());
+            running.append_range(script.tick());
+        }
+        return runs;
+    };
+    CHECK(run_all() <= 4 * events * events);
+    // The operator's reload still works.
+    script.configure(specs);
+    CHECK(run_all() == (events < 5 ? 2 * events : 2));
+}
+
+TEST_CASE("Scheduler: a reload during a regular run retries the other runs") {
+    const std::vector specs{hook("a"), hook("b")};
+    SchedulerScript script(specs);
+    script.add("a", 1, Kind::UserEvent, "deploy");
+    script.fails(script.tick().at(0));
+    script.add("b", 2, Kind::UserEvent, "deploy");
+    REQUIRE(script.tick().size() == 1);
+    script.configure(specs);
+    CHECK(script.tick() == std::vector<std::string>{"a: 1 (try 2)"});
+}
+
 TEST_CASE("Scheduler: a reload does not cut a debounce short") {
     Spec spec = hook("h");
     spec.debounce = 30s;
