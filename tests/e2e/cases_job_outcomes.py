@@ -5,6 +5,7 @@ import sys
 from pathlib import Path
 
 from cases_locks import TIMEOUT, expect, start_cluster
+from harness.agents import BINARIES
 from harness.background import Background
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
@@ -92,3 +93,20 @@ def a_job_keeps_its_exit_code_without_an_agent_and_may_leave_a_process_behind(ru
     wait_until(late.exists, 20, "the process that the job has left behind")
     expect(agent, ["once", "stopper", "--every=366d", "--wait=5s", "--", "sh", "-c",
                    f"kill -KILL {agent.process.pid}; exit 3"], 3, "outcome may not have been stored")
+
+
+@case(budget=180, needs="muster")
+def a_successful_job_does_not_wait_for_a_lost_agent_or_give_cron_something_to_mail(run):
+    _, agent, _ = start_cluster(run, 1)
+    job = Background.muster(run, agent, "once", "stopper", "--every=366d", "--wait=1h", "--",
+                            "sh", "-c", f"kill -KILL {agent.process.pid}")
+    check_equal((job.wait(TIMEOUT), job.output()), (0, ""), "the exit code and the output")
+
+
+@case(budget=180, needs=("muster", "root"))
+def as_the_first_process_of_a_container_once_reaps_the_orphans_of_its_job(run):
+    _, agent, _ = start_cluster(run, 1)
+    script = "orphan=$(sleep 0.2 >/dev/null & echo $!); while kill -0 $orphan 2>/dev/null; do sleep 0.1; done; exit 7"
+    job = Background(run, "unshare", "--pid", "--fork", "--kill-child", BINARIES["muster"], f"--api={agent.socket}",
+                     *once("daemon", "sh", "-c", script))
+    check_equal(job.wait(TIMEOUT), 7, f"the exit code, after {job.output()}")

@@ -136,8 +136,13 @@ public:
     }
 
 private:
+    // As the first process of a container, this one also inherits the job's orphans.
     std::optional<JobExit> reap() {
-        for (int status = 0; waitpid(pid_, &status, WNOHANG | WUNTRACED | WCONTINUED) == pid_;) {
+        int status = 0;
+        for (pid_t child = 0; (child = waitpid(getpid() == 1 ? -1 : pid_, &status,
+                                               WNOHANG | WUNTRACED | WCONTINUED)) > 0;) {
+            if (child != pid_)
+                continue;
             if (WIFEXITED(status))
                 return JobExit{WEXITSTATUS(status)};
             if (WIFSIGNALED(status))

@@ -17,6 +17,13 @@ namespace muster::cli {
 
 namespace {
 
+constexpr Duration max_wait_after_success = std::chrono::seconds(2);
+
+// Returns false where cron might mail the output.
+bool is_output_wanted(const Context& context) {
+    return context.terminal().is_interactive() || context.terminal().is_journal();
+}
+
 // Returns the job's row of `muster jobs`, or nullopt if it has none. Retries until `deadline`.
 Result<std::optional<api::JobInfo>> look_up_job(const Context& context, const std::string& name,
                                                 Clock::time_point deadline) {
@@ -57,11 +64,13 @@ ExitStatus run_claimed(const Context& context, const OnceOptions& options,
         context.warn(ran.error().text);
     const JobExit end = ran ? *ran : JobExit{static_cast<int>(ExitStatus::Error)};
     const api::JobFinishRequest outcome{claim, static_cast<std::uint64_t>(end.code)};
-    if (const auto stored =
-            request_until_handled(context, commands::job_finish, outcome, options.wait);
-        !stored) {
+    // Without an outcome, a repeat exits with 0. So only a failure is worth a long wait, or a mail
+    // from cron.
+    const Duration wait =
+        end.code == 0 ? std::min(options.wait, max_wait_after_success) : options.wait;
+    const auto stored = request_until_handled(context, commands::job_finish, outcome, wait);
+    if (!stored && (end.code != 0 || is_output_wanted(context)))
         context.warn("warning: the job's outcome may not have been stored: " + stored.error().text);
-    }
     die_like(end);
     return static_cast<ExitStatus>(end.code);
 }
@@ -92,8 +101,8 @@ ExitStatus skip_taken(const Context& context, const OnceOptions& options,
             return static_cast<ExitStatus>(*reply.exit_code);
         }
     }
-    // This is the normal case on all hosts but one, and cron would mail the output.
-    if (context.terminal().is_interactive() || context.terminal().is_journal())
+    // This is the normal case on all hosts but one.
+    if (is_output_wanted(context))
         context.warn("not run: " + period + " is already claimed");
     return ExitStatus::Done;
 }
