@@ -84,7 +84,7 @@ void add_keygen_command(CommandTable& table) {
                             "keygen\nkeygen --keyring /root/keyring",
                             "The key is printed in base64. A keyring file gets mode 0600, and must "
                             "not exist yet. The agent's user must own the keyring that it uses, so "
-                            "install the file as security.md in the manual shows.\n\n"
+                            "install the file as form-a-cluster.md in the manual shows.\n\n"
                             R"(JSON: {"key":"..."} or {"keyring":"/root/keyring", )"
                             R"("fingerprint":"1a2b3c4d"})"});
 }
