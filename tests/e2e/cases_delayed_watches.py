@@ -79,6 +79,59 @@ def muster_watch_reports_a_delay_and_resyncs_only_a_command_that_can_take_it(run
     check_equal(len(keys), len(set(keys)), f"the different keys in {keys}")
 
 
+@case(budget=200, needs=("muster", "root"))
+def a_watchs_member_list_is_right_after_a_restart_has_lost_the_delayed_events(run):
+    cluster = run.cluster()
+    agent = cluster.add("muster")
+    disk = run.closing(Disk(agent, "4m"))
+    peer = cluster.add("muster").start(agent.start())
+    cluster.converge()
+    folder = pathlib.Path(run.directory)
+    # The first watch stays, and has its cursor on the full disk. The second restarts with the agent.
+    cursors = {"stays": pathlib.Path(disk.directory, "cursor"), "restarts": folder / "cursor"}
+    script = "if [ $MUSTER_EVENT = user ]; then echo user $MUSTER_SEQ; else echo $MUSTER_EVENT $(cut -f1 | sort); fi"
+
+    def watch(name):
+        (folder / name).touch()
+        return Background.muster(run, agent, "watch", "--on=member-join,member-leave,member-failed,user:mark",
+                                 f"--cursor={cursors[name]}", "--", "sh", "-c",
+                                 f"{script} >>{folder / name}")
+
+    def runs(name, event):
+        return [line.split()[1:] for line in (folder / name).read_text().splitlines() if line.split()[0] == event]
+
+    def await_resync(*members):
+        wait_until(lambda: all(runs(name, "resync")[-1:] == [sorted(members)] for name in cursors), 60,
+                   lambda: f"{members} after {[runs(name, 'resync') for name in cursors]}")
+
+    def mark(count):
+        succeeds(agent, "event", "mark")
+        wait_until(lambda: all(len(runs(name, "user")) == count for name in cursors), 60, "the mark")
+        seq = int(runs("stays", "user")[-1][0])
+        wait_until(lambda: all(json.loads(path.read_text())["seq"] >= seq for path in cursors.values()), 20, "cursors")
+
+    watches = [watch(name) for name in cursors]
+    wait_until(lambda: all(cursor.exists() for cursor in cursors.values()), 20, "the watches")
+    mark(1)
+    fill(agent, disk)
+    peer.kill()
+    await_resync(agent.name)
+    watches[1].close()
+    agent.kill()
+    disk.free()
+    peer.start()
+    agent.start(peer)
+    watch("restarts")
+    await_resync(agent.name, peer.name)
+    mark(2)
+
+    before = [runs(name, "resync") for name in cursors]
+    agent.kill()
+    agent.start(peer)
+    mark(3)
+    check_equal([runs(name, "resync") for name in cursors], before, "the resyncs after a restart without a delay")
+
+
 @case(budget=90, needs="muster")
 def a_watch_learns_that_a_hung_disk_delays_its_events(run):
     agent = run.cluster().add("muster", config=hook("synced", "user:never", run=["true"]))  # Hooks make it sync.

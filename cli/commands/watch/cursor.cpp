@@ -19,8 +19,11 @@ namespace {
 struct CursorFile {
     std::string journal;
     std::optional<std::uint64_t> seq;
+    std::optional<bool> ahead;
 
-    api::Fields fields() { return {{"journal", journal}, {"seq", seq}}; }
+    api::Fields fields() {
+        return {{"journal", journal}, {"seq", seq}, {"ahead", ahead, api::Field::OmitIfEmpty}};
+    }
 };
 
 }  // namespace
@@ -45,8 +48,10 @@ Result<std::optional<Cursor>> read_cursor(const std::string& path) {
     }
     if (const auto value = api::parse_json(text, {}); value && text.size() <= max_size) {
         const Result<CursorFile> stored = api::decode<CursorFile>(*value, "cursor");
-        if (stored && stored->seq && !stored->journal.empty())
-            return std::optional(Cursor{stored->journal, *stored->seq});
+        if (stored && stored->seq && !stored->journal.empty()) {
+            return std::optional(
+                Cursor{stored->journal, *stored->seq, stored->ahead.value_or(false)});
+        }
     }
     return Error{path + " is not a cursor file (choose another path, or remove it to start over)"};
 }
@@ -54,7 +59,8 @@ Result<std::optional<Cursor>> read_cursor(const std::string& path) {
 Result<void> write_cursor(const std::string& path, const Cursor& cursor) {
     std::string text;
     format::JsonEncoder json(text);
-    api::write_value({json}, CursorFile{cursor.journal, cursor.seq});
+    api::write_value({json}, CursorFile{cursor.journal, cursor.seq,
+                                        cursor.is_ahead ? std::optional(true) : std::nullopt});
     Result<void> result = os::replace_file(path, text + '\n', 0644);
     if (!result)
         return Error{fmt::format("cannot write the cursor {}: {}", path, result.error().text)};

@@ -17,6 +17,9 @@ namespace muster::cli {
 struct Cursor {
     std::string journal;
     std::uint64_t seq = 0;  // 0 if no change has been handled
+    // The command has seen a member list that is newer than `seq`, while the agent could not write
+    // its journal. The file has the key "ahead" only then.
+    bool is_ahead = false;
 
     bool operator==(const Cursor&) const = default;
 };

@@ -157,6 +157,7 @@ private:
     Result<void> handle(Client& client, const api::WatchRecord& record);
     Result<void> handle_change(Client& client, const history::ChangeRecord& change);
     Result<void> handle_gap(Client& client, std::uint64_t from, std::optional<std::uint64_t> to);
+    Result<void> resync(Client& client, std::uint64_t lost, bool is_delay);
     Result<void> deliver(Client& client, history::Change change, bool is_delay = false);
 
     void finish_leadership(Client& client, const api::WatchRecord& unhandled);
@@ -183,7 +184,8 @@ private:
     api::ReconnectingClient link_{context_.target(), backoff};
     api::WatchCursor position_;       // at the first unhandled change
     api::WatchCursor pending_;        // the position once the current record has been handled
-    bool has_saved_ = false;          // this process has written the cursor
+    bool has_saved_ = false;          // this process has tried to write the cursor
+    bool is_ahead_ = false;           // see Cursor::is_ahead
     bool dirty_ = false;              // the cursor is behind position_
     bool interrupted_ = false;        // a lost connection was reported, but no resumption yet
     bool started_ = false;            // the agent has accepted a watch
@@ -200,18 +202,21 @@ void Watcher::print(const std::string& text) {
 }
 
 void Watcher::advance() {
+    is_ahead_ = is_ahead_ && pending_.next == position_.next;
     position_ = pending_;
     dirty_ = true;
 }
 
 void Watcher::save() {
     dirty_ = false;
+    has_saved_ = true;
     if (options_.cursor.empty())
         return;
-    if (auto result = write_cursor(options_.cursor, {position_.journal, *position_.next - 1});
-        !result) {
+    const Result<void> result =
+        write_cursor(options_.cursor, {position_.journal, *position_.next - 1, is_ahead_});
+    // The full disk that delays the events may hold the cursor too. At worst, an event is repeated.
+    if (!result && position_.next != delayed_from_)
         exit_ = context_.fail(result.error());
-    }
 }
 
 void Watcher::pause(Clock::time_point until) {
@@ -225,8 +230,10 @@ ExitStatus Watcher::run() {
         const Result<std::optional<Cursor>> cursor = read_cursor(options_.cursor);
         if (!cursor)
             return context_.fail(cursor.error());
-        if (*cursor)
+        if (*cursor) {
             position_ = {(*cursor)->journal, (*cursor)->seq + 1};
+            is_ahead_ = (*cursor)->is_ahead && command_;
+        }
     }
     for (;;) {
         const Result<void> result = link_.request([&](Client& client) { return follow(client); });
@@ -344,8 +351,12 @@ Result<void> Watcher::start_page(Client& client) {
     link_.reset_backoff();
     pending_ = position_;
     const std::optional<std::uint64_t> lost = pending_.on_started(*reply);
-    must_reconnect_ = lost.has_value();
-    if (lost && reply->paused) {  // the resync must wait for the members, as the records do
+    // A restart loses the changes that the agent could not store. The next events then continue
+    // from the journal's members, and not from those that the command has seen.
+    const bool is_misled = is_ahead_ && (interrupted_ || !has_saved_);
+    must_reconnect_ = lost || (is_misled && reply->paused);
+    // A resync must wait for the members, as the records do.
+    if (must_reconnect_ && reply->paused) {
         pause(Clock::now() + std::chrono::milliseconds(200));
         return {};
     }
@@ -368,10 +379,18 @@ Result<void> Watcher::start_page(Client& client) {
     }
     // Save once even if the position is unchanged, so that an unwritable file is reported before
     // the command runs.
-    const bool must_save = !std::exchange(has_saved_, true) || position_.next != pending_.next;
+    const bool must_save = !has_saved_ || position_.next != pending_.next;
     position_ = pending_;
     if (must_save)
         save();
+    if (is_misled && !exit_) {
+        if (auto result = resync(client, 0, /*is_delay=*/true);
+            !result || exit_ || command_->stop_requested()) {
+            return result;
+        }
+        is_ahead_ = false;
+        save();
+    }
     if (std::exchange(interrupted_, false))
         context_.warn("resuming at change " + std::to_string(*position_.next));
     return {};
@@ -408,12 +427,13 @@ Result<void> Watcher::handle_change(Client& client, const history::ChangeRecord&
 
 Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
                                  std::optional<std::uint64_t> to) {
+    const bool is_delay = to && *to < from;
+    const bool is_new_delay = is_delay && std::exchange(delayed_from_, from) != from;
     if (!command_) {
         print((context_.json() ? api::gap_json : gap_text)(from, to));
         return {};
     }
-    const bool is_delay = to && *to < from;
-    if (is_delay && std::exchange(delayed_from_, from) != from) {
+    if (is_new_delay) {
         context_.warn("changes " + std::to_string(from) +
                       " and later are delayed: the agent cannot write its journal (see `muster "
                       "doctor`)");
@@ -426,12 +446,21 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
         advance();
         return {};
     }
-    // Like a hook that has lost events, the command gets the member list to resynchronise from.
+    if (is_delay && api::watched_events(options_.on)->follows_members()) {
+        advance();  // only past changes that the watch does not select
+        is_ahead_ = true;
+        save();
+    }
+    return resync(client, to ? *to - from + 1 : 0, is_delay);
+}
+
+// Like a hook that has lost events, the command gets the member list to resynchronise from.
+Result<void> Watcher::resync(Client& client, std::uint64_t lost, bool is_delay) {
     history::Change gap;
     gap.kind = history::Kind::Gap;
     gap.seq = *pending_.next - 1;
     gap.wall_ns = wall_now();
-    gap.number = to ? *to - from + 1 : 0;
+    gap.number = lost;
     return deliver(client, std::move(gap), is_delay);
 }
 

@@ -34,6 +34,8 @@ TEST_CASE("Cursor: is read back as written, and leaves no other file") {
         REQUIRE(read);
         CHECK(**read == Cursor{.journal = "5f0c", .seq = seq});
     }
+    REQUIRE(write_cursor(path, {.journal = "5f0c", .seq = 17, .is_ahead = true}));
+    CHECK((**read_cursor(path)).is_ahead);
     REQUIRE(write_cursor(path, {.journal = "5f0c", .seq = 17}));
     CHECK(file_content(path) == "{\"journal\":\"5f0c\",\"seq\":17}\n");
     CHECK(folder.count() == 1);
