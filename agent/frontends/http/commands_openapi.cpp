@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/local_services.h"
 #include "agent/frontends/http/query_records.h"
 
 namespace muster::http {
@@ -94,7 +95,11 @@ std::string json_content(const std::string& schema) {
     return R"("content":{"application/json":{"schema":{)" + schema + "}}}";
 }
 
-const char* permission_text(api::Permission permission) {
+const char* permission_text(const api::CommandInfo& command) {
+    // Their handlers check the permission, because it depends on the instance.
+    if (&command == &api::commands::service_report || &command == &api::commands::service_drain)
+        return "change, a user in app_users, or the instance's user";
+    const api::Permission permission = command.permission;
     if (permission == api::Permission::Read)
         return "all";
     if (permission == api::Permission::App)
@@ -124,7 +129,7 @@ std::string post_operation(const api::CommandSpec& command) {
                      R"(,"additionalProperties":false)");
     const std::string reply = json_content(R"("$ref":"#/components/schemas/)" + name + "-reply\"");
     return R"("post":{"operationId":")" + name + R"(","description":"Permission: )" +
-           permission_text(command.info->permission) + R"(","requestBody":{)" + request +
+           permission_text(*command.info) + R"(","requestBody":{)" + request +
            R"(},"responses":{"200":{"description":"Success",)" + reply +
            R"(},"default":{"description":)"
            R"("Failure; see Error, or State for a lock, or Verdict for a token",)" +
@@ -148,7 +153,7 @@ std::string commands_openapi(const CommandSpecs& specs) {
             reply_schema(is_query ? api::type_of<QueryRecordsReply>() : command.reply()));
     }
     return R"({"openapi":"3.0.3","info":{"title":"muster commands","version":"1","description":)"
-           R"("Served on http_socket. api.md in the manual explains the fields and permissions."},)"
+           R"("Served on the Unix sockets. api.md in the manual has the rules of the commands."},)"
            R"("paths":{)" +
            paths + R"(},"components":{"schemas":{)" + schemas + "}}}\n";
 }
