@@ -43,6 +43,7 @@ def an_eviction_survives_a_restore_and_is_undone_only_on_request(run):
 def a_host_that_was_left_out_of_a_new_list_can_be_evicted(run):
     stolen, other = new_agents(run.cluster(), 2, rpc=False)
     form_enrolled([stolen, other])
+    wait_until((data_of(other) / "keyring").exists, 30, "the stored key, which init reads")
     admin = Admin(other, "--force")
     succeeds(restart(other), "wait", "--members=2", "--timeout=60s")
     admin.run(other, "evict", "misspelled", code=1)
