@@ -63,10 +63,11 @@ def a_page_whose_agent_is_gone_warns_at_any_position_and_stops_counting(run):
 
     def durations():
         redraw(browser)
-        return browser.rows()["n1"]["In status"], browser.text("#details .facts")
+        return browser.rows()["n1"]["In status"], browser.text("#details .facts dd:nth-of-type(2)")
 
     before = durations()
-    holds_for(lambda: durations() == before, 3, "that the durations stand still")
+    check(" UTC (" in before[1], f"the member's time in its status: {before}")
+    holds_for(lambda: durations() == before, 3, lambda: f"that the durations stand still: {before}, {durations()}")
     browser.click("#changes li:first-child button")
     expect(lambda: browser.text("#changes li:first-child .error"), "Cannot show the past: the agent does not respond",
            "the error")
