@@ -11,7 +11,6 @@
 
 using namespace muster;
 using namespace muster::cli;
-using Catch::Matchers::Contains;
 using Catch::Matchers::StartsWith;
 
 namespace {
