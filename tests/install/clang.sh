@@ -1,9 +1,10 @@
 #!/bin/bash
-# Checks that each preset that names clang works with this system's libraries. Each compiles the code that uses
+# Checks that each build that names clang works with this system's libraries. Each compiles the code that uses
 # fmt and spdlog, and the fuzzers' build also links and runs a target. bare_debian.sh runs this script.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/support/packages.sh
+source systemd/release/cross.sh
 install_packages build unit clang tidy
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -23,3 +24,10 @@ for preset in dev tsan tidy fuzz; do
 done
 ninja -C "$work/fuzz" -j "$jobs" fuzz_endpoint
 ctest --test-dir "$work/fuzz" --output-on-failure --no-tests=error -R '^fuzz_endpoint$'
+
+arch=arm64
+[ "$(dpkg --print-architecture)" != arm64 ] || arch=amd64
+echo "# The build for $arch"
+unpack_packages "$arch" "$work/packages" "$work/apt"
+configure_cross "$arch" "$work/packages" "$work/cross"
+compile "$work/cross"

@@ -7,7 +7,7 @@ import signal
 import zipfile
 from pathlib import Path
 
-from harness.agents import run_in
+from harness.agents import ROOT, run_in
 from harness.cases import case, output_of
 from harness.enrolment import Admin
 from harness.waiting import check, check_equal, wait_until
@@ -72,6 +72,13 @@ def the_images_are_small_and_have_the_licences(run):
     for arch in (NATIVE, FOREIGN):
         check(release_file(f"*-{arch}.oci.tar").stat().st_size <= 15_000_000, "the image has at most 15 MB")
         check_notices(unpack_image(run, arch) / "rootfs/usr", (*LINKED_STATICALLY, "busybox", "tini"))
+
+
+@case(needs="root")
+def no_file_of_the_tarballs_and_images_has_a_library_search_path(run):
+    for arch in (NATIVE, FOREIGN):
+        for root in (unpack_tarball(run, arch), unpack_image(run, arch) / "rootfs"):
+            output_of("bash", Path(ROOT, "tests/install/no_rpath.sh"), root)
 
 
 @case(needs="root")
