@@ -22,7 +22,7 @@ option(MUSTER_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(MUSTER_WERROR "Treat warnings as errors" OFF)
 option(MUSTER_RECORD_WARNINGS "Save each object's warnings beside it, for tests/support/build.sh" OFF)
 option(MUSTER_UNITY "Compile sources and tests in batches, which makes a first build much faster" ON)
-option(MUSTER_QUICK "Optimise only the protocol libraries. Such a build cannot be installed" OFF)
+option(MUSTER_QUICK "Optimise only what the tests simulate. Such a build cannot be installed" OFF)
 set(MUSTER_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
 
 include(daemon/toolchain/compiler.cmake)      # warnings, hardening and sanitizers

@@ -57,6 +57,11 @@ if(MUSTER_PRODUCTION)
     # The CLI is the largest library and the last to start. As one batch, it would leave the other cores idle.
     set_target_properties(muster_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 27)
     if(MUSTER_QUICK)
+        # Only the tests' simulations need optimised code, so the demo does not wait for it.
+        if(NOT MUSTER_TESTS)
+            list(APPEND glue ${protocol})
+            set(protocol "")
+        endif()
         if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
             set(protocol_flags -O1)
             set(glue_flags -O0 -U_FORTIFY_SOURCE)
