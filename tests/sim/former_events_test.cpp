@@ -326,6 +326,34 @@ TEST_CASE("Former votes: a host that is enrolled again in its own cluster keeps 
     CHECK(after.record->cluster == before.record->cluster);
 }
 
+TEST_CASE("Former votes: without its list, a voter votes only if its inviter was a member") {
+    const bool was_member = GENERATE(true, false);
+    CAPTURE(was_member);
+    Sim sim{GENERATE(from_range(seeds(2))), with_identities()};
+    const Hosts voters{sim.add(), sim.add(), sim.add()};
+    for (const HostId voter : voters) {
+        sim.config(voter).election->config.candidate = true;
+        sim.config(voter).election->config.expect = 3;
+    }
+    Founder first(sim, 'a', voters[0]);
+    const HostId host = first.enrol(voters[1]);
+    const HostId peer = first.enrol(voters[2]);
+    sim.run_for(1min);
+    REQUIRE(sim.leader(host).leader);
+    Founder other(sim, 'p');
+    first.init('b');
+    sim.run_for(1min);
+    (was_member ? first : other).invite(host);
+    sim.kill(first.id);
+    sim.kill(other.id);
+    set_key(sim, host, 'a');
+    sim.restart(host);
+    sim.run_for(2min);
+    REQUIRE(sim.sees(host, peer, Status::Alive));
+    CHECK(sim.leader(host).leader.has_value() == was_member);
+    CHECK(sim.leader(peer).leader.has_value() == was_member);
+}
+
 TEST_CASE("Former events: a first host gets the event of a second host that has just moved") {
     Sim sim{GENERATE(from_range(seeds(3))), with_identities()};
     Founder first(sim, 'a');
