@@ -56,6 +56,20 @@ std::optional<JobPeriod> last_claim(const Context& context, const std::string& n
                      std::chrono::floor<std::chrono::seconds>(Duration((*job)->end_ns))};
 }
 
+// A leader of 0.7.0 takes an outcome for a claim, which would undo `muster jobs remove`.
+Result<void> store_outcome(const Context& context, const api::JobFinishRequest& outcome,
+                           Duration wait) {
+    const Clock::time_point start = Clock::now();
+    const Result<std::optional<api::JobInfo>> job =
+        look_up_job(context, outcome.claim.name, start + wait);
+    if (!job)
+        return job.error();
+    if (!*job)
+        return {};
+    const auto reply = request_until_handled(context, commands::job_finish, outcome, wait, start);
+    return reply ? Result<void>() : reply.error();
+}
+
 ExitStatus run_claimed(const Context& context, const OnceOptions& options,
                        const api::JobClaimRequest& claim) {
     const Result<JobExit> ran =
@@ -68,7 +82,7 @@ ExitStatus run_claimed(const Context& context, const OnceOptions& options,
     // from cron.
     const Duration wait =
         end.code == 0 ? std::min(options.wait, max_wait_after_success) : options.wait;
-    const auto stored = request_until_handled(context, commands::job_finish, outcome, wait);
+    const Result<void> stored = store_outcome(context, outcome, wait);
     if (!stored && (end.code != 0 || is_output_wanted(context)))
         context.warn("warning: the job's outcome may not have been stored: " + stored.error().text);
     die_like(end);
