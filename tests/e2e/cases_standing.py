@@ -77,17 +77,19 @@ def a_joined_host_returns_after_a_stop_but_not_after_a_leave(run):
 def a_new_container_keeps_the_results_of_checks_only_after_a_planned_restart(run):
     agent = run.cluster().add("muster", data=True, config=provide("web", 80, check="ttl", ttl="1h")).start()
     instance = f"web@{agent.name}"
-    stops = (signal.SIGUSR1, "healthy"), (signal.SIGKILL, "down"), (signal.SIGTERM, "down")
-    for starts, (stop, state) in enumerate(stops, 1):
+    stops = ((signal.SIGUSR1, 0, "healthy"), (signal.SIGUSR1, 11, "down"), (signal.SIGKILL, 0, "down"),
+             (signal.SIGTERM, 0, "down"))
+    for starts, (stop, absence, state) in enumerate(stops, 1):
         # A run that is killed before it has recorded its start leaves the planned restart in force.
         wait_until(lambda: [row["event"] for row in history(agent)].count("start") == starts, 20, "the recorded start")
         report(agent, "web", True)
         wait_for_states(agent, {instance: "healthy"})
         agent.terminate(stop)
         edit_state(agent, "REPLACE INTO network_id SELECT 1, incarnation, 'another' FROM seeds")
+        time.sleep(absence)
         agent.start()
         wait_until(lambda: instance in states(agent), 20, "the instance")
-        check_equal(states(agent)[instance], state, f"the state after {stop.name}")
+        check_equal(states(agent)[instance], state, f"the state {absence} s after {stop.name}")
 
 
 @case(budget=90, needs="root")
