@@ -9,6 +9,13 @@ namespace muster {
 
 namespace {
 
+// Crontabs and units commonly set these, and a hook's configuration is often copied from one.
+bool is_standard_variable(std::string_view name) {
+    constexpr std::string_view names[] = {"HOME", "LANG",  "LANGUAGE", "LOGNAME", "MAILTO",
+                                          "PATH", "SHELL", "TMPDIR",   "TZ",      "USER"};
+    return name.starts_with("LC_") || std::ranges::contains(names, name);
+}
+
 bool is_secret_value(const Option& option, std::string_view text,
                      const std::vector<Option>& options) {
     const std::string_view name = text.substr(0, text.find('='));
@@ -17,7 +24,7 @@ bool is_secret_value(const Option& option, std::string_view text,
     if (!option.value.is_secret || option.value.kind != ValueKind::Pairs)
         return option.value.is_secret && !text.empty();
     return text.size() > name.size() + format::min_secret_size &&
-           (option.key != "headers" || format::is_secret_header(name));
+           (option.key == "headers" ? format::is_secret_header(name) : !is_standard_variable(name));
 }
 
 bool any_secret(const std::vector<ConfigValue>& config, const std::vector<Option>& options) {

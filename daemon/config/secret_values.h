@@ -14,7 +14,7 @@ bool is_published(const Option& option);
 bool is_secret_option(std::string_view name, const std::vector<Option>& options);
 
 // Returns true if the file has a key, a token, or a value that the agent hides in the output of a
-// hook or check.
+// hook or check. Standard variables such as PATH do not count.
 bool has_secret(const FileValues& file, const std::vector<Option>& options);
 
 }  // namespace muster

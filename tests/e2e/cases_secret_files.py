@@ -110,12 +110,13 @@ def validate_names_a_file_only_if_it_has_a_secret_that_others_can_read(run: Run)
     check_equal(named('node = "a"\nrpc_auth = ""'), [], "a file without a secret")
     hook = '[[hook]]\nname = "h"\non = "start"\nrun = ["true", "now"]\n'
     service = '[[provide]]\nname = "w"\nport = 80\n'
-    for text in (hook + 'environment = {TEAM = "ops", TOKEN = "abcd"}',
+    for text in (hook + 'environment = {TEAM = "ops", PATH = "/usr/bin", TOKEN = "abcd"}',
                  service + 'check = "http"\nheaders = {Authorization = "Bearer abcd"}',
                  service + '[[provide.checks]]\ncheck = "command"\nrun = ["true"]\nenvironment = {TOKEN = "abcd"}'):
         check_equal(named(text), [str(config)], f"a readable file with {text}")
         check_equal(named(text, 0o600), [], f"a private file with {text}")
     for text in (hook + 'environment = {TEAM = "ops", EMPTY = ""}', '[tag]\nrole = "database"',
+                 hook + 'environment = {PATH = "/usr/local/bin", MAILTO = "root", LC_ALL = "C.UTF-8"}',
                  service + 'check = "http"\nheaders = {host = "example.com"}\nmeta = {version = "1.2.3"}'):
         check_equal(named(text), [], f"a harmless file with {text}")
     check_equal(named(key, 0o640, OTHER_GROUP), [str(config)], "a file that a group can read")
