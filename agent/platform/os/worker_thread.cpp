@@ -3,6 +3,7 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -39,6 +40,7 @@ struct WorkerThread::Shared {
             item.job = nullptr;
             lock.lock();
             busy = false;
+            overdue_since.reset();
             if (!stopping)
                 done(item.ticket, result);
             if (idle())
@@ -56,6 +58,9 @@ struct WorkerThread::Shared {
     std::condition_variable wake;     // a job was queued, or `stopping` was set
     std::condition_variable drained;  // all jobs have finished, or the thread has exited
     std::deque<Item> jobs;
+    // When the running job outlasted a flush. The wait at the exit counts from then, so that
+    // the waits of all workers on a hung disk overlap.
+    std::optional<std::chrono::steady_clock::time_point> overdue_since;
     bool busy = false;
     bool stopping = false;
     bool exited = false;
@@ -71,7 +76,9 @@ WorkerThread::~WorkerThread() {
     shared_->stopping = true;
     shared_->jobs.clear();
     shared_->wake.notify_one();
-    shared_->drained.wait_for(lock, worker_exit_timeout, [this] { return shared_->exited; });
+    const auto start = shared_->overdue_since.value_or(std::chrono::steady_clock::now());
+    shared_->drained.wait_until(lock, start + worker_exit_timeout,
+                                [this] { return shared_->exited; });
 }
 
 bool WorkerThread::submit(std::uint64_t ticket, Job job) {
@@ -88,7 +95,10 @@ bool WorkerThread::submit(std::uint64_t ticket, Job job) {
 
 bool WorkerThread::flush(Duration timeout) {
     std::unique_lock lock(shared_->mutex);
-    return shared_->drained.wait_for(lock, timeout, [this] { return shared_->idle(); });
+    if (shared_->drained.wait_for(lock, timeout, [this] { return shared_->idle(); }))
+        return true;
+    shared_->overdue_since = std::chrono::steady_clock::now();
+    return false;
 }
 
 }  // namespace muster::os
