@@ -173,6 +173,7 @@ TEST_CASE("Settings copies: only a live member delivers one, from its own addres
     CHECK_FALSE(cluster.takes_copy(1, "stranger", sim.endpoint(0)));
     CHECK_FALSE(cluster.takes_copy(1, sim.name(0), sim.endpoint(2)));
     CHECK(cluster.takes_copy(1, sim.name(0), sim.endpoint(0)));
+    CHECK(cluster.takes_copy(0, sim.name(1), sim.endpoint(1).with_port(40000)));  // behind NAT
 }
 
 TEST_CASE("Settings copies: a host that is not ready, or may have moved, takes none") {

@@ -150,7 +150,8 @@ bool KvDriver::receive(TimePoint /*now*/, const swim::UserMessage& message) {
         return true;
     }
     const swim::Member* writer = core_.swim.table().find(copy->writer);
-    if (writer != nullptr && writer->is_live() && writer->endpoint.plain() == message.from.plain())
+    // NAT may change the port.
+    if (writer != nullptr && writer->is_live() && writer->endpoint.same_host(message.from))
         received_copies_.push_back(*std::move(copy));
     return true;
 }
