@@ -11,9 +11,11 @@ def a_reload_retries_a_waiting_run_and_uses_up_no_retry(run):
     ready = Path(run.directory, "ready")
     agent = run.cluster().add("muster", data=True, config=hook("deploy", "user", shell=f"test -e {ready}")).start()
     agent.json("event", "deploy")
-    for failures in range(1, 10):  # more than the hook's six attempts
+    # The second failure is the first regular retry. The hook has six attempts.
+    for failures in range(2, 7):
         wait_until(lambda: agent.json("hooks", "status")["failed"] >= failures, 20, f"failure {failures}")
+        if failures == 6:
+            check_equal(agent.json("hooks", "status")["dead"], 0, "the dead letters")
+            ready.touch()
         agent.json("reload")
-    check_equal(agent.json("hooks", "status")["dead"], 0, "the dead letters")
-    ready.touch()
-    wait_until(lambda: agent.json("reload") and agent.json("hooks", "status")["done"] == 1, 20, "the success")
+    wait_until(lambda: agent.json("hooks", "status")["done"] == 1, 20, "the success")

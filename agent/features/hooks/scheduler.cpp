@@ -24,6 +24,9 @@ namespace {
 // The pause after a run could not be started. It is shorter than any retry delay, so other pending
 // deliveries are tried before that one.
 constexpr Duration start_backoff = std::chrono::milliseconds(500);
+// This many reloads between two regular runs of a hook retry it at once. A failing run may itself
+// cause a reload, even through another hook, and must not repeat without end.
+constexpr std::uint64_t max_retrying_reloads = 5;
 
 // A delivery may be interrupted this often even if its hook has fewer retries, so that an ordinary
 // restart does not lose it.
@@ -171,6 +174,7 @@ struct Scheduler::HookState {
     HookStatus stats;
     DeliveryQueue::GroupId last_trial = 0;
     DeliveryQueue::GroupId on_trial = 0;  // the running trial, or 0
+    std::uint64_t reloads = 0;  // since the last failure of a run that no reload had caused
     // The queued failures whose side is not known yet, by sequence number.
     std::map<std::uint64_t, SplitGuard::Failure> unjudged;
     TimePoint unjudged_deadline = never;
@@ -208,10 +212,6 @@ bool Scheduler::has_service_event(const std::string& hook, const Bytes& member) 
 
 void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
     self_ = self;
-    // Failing hooks that reload the agent must not cause each other's attempts without end.
-    const bool is_retrying =
-        std::ranges::any_of(running_, [](const auto& run) { return run.second.is_extra; }) ||
-        std::ranges::any_of(hooks_, [](const auto& hook) { return hook->on_trial != 0; });
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {
         known_hooks_.insert(spec.name);
@@ -224,7 +224,7 @@ void Scheduler::configure(const std::vector<Spec>& specs, const Bytes& self) {
         hooks.push_back(std::move(*found));
         const bool is_changed = !(hooks.back()->queue.spec() == spec);
         // The hook or its script may have been fixed, so try it at once.
-        if (is_changed || !is_retrying) {
+        if (is_changed || hooks.back()->reloads++ < max_retrying_reloads) {
             hooks.back()->breaker.end_pause();
             hooks.back()->queue.advance_retries();
         }
@@ -679,6 +679,10 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, const Runni
     const bool should_log = result.ran || hook.backoff_until == TimePoint::min();
     const bool affects_breaker =
         state == CircuitBreaker::State::HalfOpen ? id == hook.last_trial : !run.is_extra;
+    const bool is_early_trial =
+        state == CircuitBreaker::State::HalfOpen && hook.breaker.open_until() == TimePoint::min();
+    if (!run.is_extra && !is_early_trial)
+        hook.reloads = 0;
     if (!result.ran)
         hook.backoff_until = timestamp.monotonic + start_backoff;
     else if (affects_breaker)

@@ -20,7 +20,7 @@ TEST_CASE("Scheduler: a reload retries at once, and changes neither the count no
     (void)script.outcomes();
     const std::string schedule = script.status("h").waiting_reason;
     const bool is_changed = GENERATE(false, true);
-    for (int reload = 0; reload < 10; ++reload) {
+    for (int reload = 0; reload < (is_changed ? 10 : 4); ++reload) {
         CHECK(script.tick().empty());
         spec.timeout += is_changed ? 1s : 0s;
         script.configure({spec});
@@ -63,30 +63,29 @@ TEST_CASE("Scheduler: reloads do not pause a hook, and give a paused one its tri
     CHECK(script.status("h").waiting == 0);
 }
 
-TEST_CASE("Scheduler: failing hooks that reload the agent do not retry each other without end") {
-    const std::vector specs{hook("a"), hook("b")};
+TEST_CASE(
+    "Scheduler: a hook whose failures cause reloads is retried five times for each regular run") {
+    const bool is_paused = GENERATE(false, true);
+    const std::vector specs{hook("h")};
     SchedulerScript script(specs);
-    const std::uint64_t events = GENERATE(1U, 2U, 5U);  // five pause both hooks
-    for (std::uint64_t seq = 1; seq <= events; ++seq) {
-        script.add("a", seq, Kind::UserEvent, "e" + std::to_string(seq));
-        script.add("b", seq, Kind::UserEvent, "e" + std::to_string(seq));
-    }
-    // Each run reloads, and then fails. No time passes, so only reloads can cause a retry.
-    const auto run_all = [&] {
-        std::vector<std::string> running = script.tick();
+    for (std::uint64_t seq = 1; seq <= (is_paused ? 5U : 1U); ++seq)
+        script.add("h", seq, Kind::MemberJoin, "n" + std::to_string(seq));
+    for (auto started = script.tick(); !started.empty(); started = script.tick())
+        script.fails(started.front());
+    REQUIRE((script.status("h").breaker == CircuitBreaker::State::Open) == is_paused);
+    for (int round = 0; round < 3; ++round) {
         std::size_t runs = 0;
-        for (; !running.empty() && runs < 1000; ++runs) {
+        for (int reload = 0; reload < 20; ++reload) {
             script.configure(specs);
-            script.fails(running.front());
-            running.erase(running.begin());
-            running.append_range(script.tick());
+            for (const std::string& run : script.tick()) {
+                script.fails(run);
+                ++runs;
+            }
         }
-        return runs;
-    };
-    CHECK(run_all() <= 4 * events * events);
-    // The operator's reload still works.
-    script.configure(specs);
-    CHECK(run_all() == (events < 5 ? 2 * events : 2));
+        CHECK(runs == 5);
+        script.pass(CircuitBreaker::max_pause);
+        script.fails(script.tick().at(0));
+    }
 }
 
 TEST_CASE("Scheduler: a reload during a regular run retries the other runs") {
