@@ -138,9 +138,10 @@ void check_seeds(const Facts& facts, Report& out) {
     }
     if (facts.left_without_seeds) {
         out.add({"this agent is alone and is not trying to rejoin",
-                 "it left its cluster with `muster leave`, or its seeds were replaced while it was "
-                 "stopped",
-                 "run muster join ADDRESS with any member's address"});
+                 "it left its cluster with `muster leave` or by a stop of version 0.7.0, or its "
+                 "seeds were replaced while it was stopped",
+                 "run muster join ADDRESS with any member's address, and add --replay if its hooks "
+                 "should get the user events that it has missed"});
     }
     if (!facts.own_seed.empty()) {
         out.add({"this agent is alone: every seed is its own advertised address",
