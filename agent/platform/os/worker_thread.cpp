@@ -7,6 +7,8 @@
 #include <thread>
 #include <utility>
 
+#include "agent/platform/os/clock.h"
+
 namespace muster::os {
 
 namespace {
@@ -60,7 +62,7 @@ struct WorkerThread::Shared {
     std::deque<Item> jobs;
     // When the running job outlasted a flush. The wait at the exit counts from then, so that
     // the waits of all workers on a hung disk overlap.
-    std::optional<std::chrono::steady_clock::time_point> overdue_since;
+    std::optional<TimePoint> overdue_since;
     bool busy = false;
     bool stopping = false;
     bool exited = false;
@@ -76,9 +78,10 @@ WorkerThread::~WorkerThread() {
     shared_->stopping = true;
     shared_->jobs.clear();
     shared_->wake.notify_one();
-    const auto start = shared_->overdue_since.value_or(std::chrono::steady_clock::now());
-    shared_->drained.wait_until(lock, start + worker_exit_timeout,
-                                [this] { return shared_->exited; });
+    const Duration waited =
+        shared_->overdue_since ? Clock().now() - *shared_->overdue_since : Duration::zero();
+    shared_->drained.wait_for(lock, worker_exit_timeout - waited,
+                              [this] { return shared_->exited; });
 }
 
 bool WorkerThread::submit(std::uint64_t ticket, Job job) {
@@ -97,7 +100,7 @@ bool WorkerThread::flush(Duration timeout) {
     std::unique_lock lock(shared_->mutex);
     if (shared_->drained.wait_for(lock, timeout, [this] { return shared_->idle(); }))
         return true;
-    shared_->overdue_since = std::chrono::steady_clock::now();
+    shared_->overdue_since = Clock().now();
     return false;
 }
 
