@@ -405,7 +405,8 @@ TEST_CASE("Member data: a write just before a leave reaches the other members") 
     Sim sim{GENERATE(from_range(seeds(3)))};
     sim.start(GENERATE(std::size_t{2}, std::size_t{15}));
     publish(sim, 1, "starting");
-    REQUIRE(sim.set_data(1, {{"k", "serving"}}));
+    for (int i = 0; i < 20; ++i)  // more than one burst of announcements
+        REQUIRE(sim.set_data(1, {{"k", "serving " + std::to_string(i)}}));
     REQUIRE(sim.set_data(1, {{"k", "stopped"}}));  // this one has to wait for a second
     sim.leave(1);
     sim.run_for(10s);
