@@ -93,6 +93,19 @@ TEST_CASE("Assumptions: an outage that is older than the hook does not hide the 
     CHECK(line.run_for(20s) == Calls{"y: member-failed x"});
 }
 
+TEST_CASE("Assumptions: a join that is older than the hook does not hide the one after a leave") {
+    LineScript line(named_old(), "ab");
+    line.see("ab", x_joins());
+    line.run_for(15s);
+    line.reload("ab", on_leader(GENERATE("member-join", "member-join,member-leave")));
+    CHECK(line.run_for(15s).empty());
+    line.kill('a');
+    line.see("b", x_leaves());
+    line.see("b", x_joins());
+    line.leader = "b";
+    CHECK(line.run_for(60s) == Calls{"b: member-join x"});
+}
+
 TEST_CASE("Assumptions: a host that was cut off reports no join that is older than the hook") {
     Settled line(named_old());
     line.reload("abc", on_leader());
