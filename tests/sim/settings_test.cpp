@@ -308,11 +308,13 @@ TEST_CASE("Settings: eight large writes in a row spread at once, and a ninth wit
 TEST_CASE("Settings: a loop that writes as fast as it can causes one announcement a second") {
     Shared shared(10);
     const std::size_t before = shared.sim.count(0, MemberEvent::Kind::Update);
+    // A value that is too large for a direct copy asks for its announcement at once.
+    const Bytes padding(GENERATE(0U, 2000U), ' ');
     for (int round = 0; round < 2000; ++round) {
-        shared.put(0, "key", std::to_string(round));
+        shared.put(0, "key", std::to_string(round) + padding);
         shared.sim.run_for(5ms);
     }
-    CHECK(shared.agreed("key", 2s) == "1999");
+    CHECK(shared.agreed("key", 2s) == "1999" + padding);
     constexpr std::size_t after_the_first = 7;  // of the burst
     CHECK(shared.sim.count(0, MemberEvent::Kind::Update) - before <=
           (12 + after_the_first) * shared.sim.size());
