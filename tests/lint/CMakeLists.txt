@@ -20,9 +20,11 @@ set(archives muster_swim muster_cluster muster_election muster_ring muster_servi
 list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:\\0>")
 add_test(NAME lint_purity COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/purity.sh ${archives})
 
-add_test(NAME lint_waits COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/waits.sh
-    $<TARGET_FILE:musterd> $<TARGET_FILE:muster>
-    $<$<TARGET_EXISTS:muster_client_shared>:$<TARGET_FILE:muster_client_shared>> COMMAND_EXPAND_LISTS)
+set(programs $<TARGET_FILE:musterd> $<TARGET_FILE:muster>)
+if(TARGET muster_client_shared)
+    list(APPEND programs $<TARGET_FILE:muster_client_shared>)
+endif()
+add_test(NAME lint_waits COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/waits.sh ${programs})
 
 # These run the programs.
 add_test(NAME lint_completions COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/completions.sh
